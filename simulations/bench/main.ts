@@ -18,7 +18,7 @@ const strange = positionals.filter(name => !known.has(name))
 
 if (values.help === true || strange.length > 0) {
   const lines = allBenches.map(({ name, about }) => `  ${name.padEnd(10)} ${about}`)
-  const wrong = strange.map(name => `There is no benchmark ${name}.\n`).join('')
+  const wrong = strange.map(name => `Unknown benchmark ${name}.\n`).join('')
   console.error(`${wrong}npm run bench -- [NAME…] [--json FILE] [--markdown FILE]\n${lines.join('\n')}`)
   process.exitCode = values.help === true ? 0 : 2
 } else {

@@ -1,6 +1,6 @@
 import { type Figure, type Goal, isMet, type Measured, ratioOf } from './figure.ts'
 
-const HEADINGS = ['', 'ours', 'p99', 'unit', 'beside', '', 'p99', 'ratio', 'goal', ''] as const
+const HEADINGS = ['', 'ours', 'p99', 'unit', 'baseline', '', 'p99', 'ratio', 'goal', ''] as const
 
 /** The figures of one benchmark as aligned text, with the notes below. */
 export function renderTable(title: string, figures: readonly Figure[]): string {
@@ -43,7 +43,7 @@ function rowOf(figure: Figure): readonly string[] {
     beside === undefined ? '' : tail(beside),
     ratio === undefined ? '' : `${ratio.toFixed(2)}×`,
     goals.map(goal => formatGoal(goal, unit)).join(', '),
-    met === undefined ? '' : met ? 'met' : 'behind',
+    met === undefined ? '' : met ? 'met' : 'missed',
   ]
 }
 

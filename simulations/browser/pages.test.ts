@@ -110,7 +110,7 @@ spec:
   t.notRegex(eventual, /refuted/)
   t.regex(
     await verified('hasty'),
-    /a rollout begins\s+10m later\s+it commits, and 0 of 4 nodes have applied it/,
+    /a rollout starts\s+10m later\s+it commits, and 0 of 4 nodes have applied it/,
   )
 }
 

@@ -14,7 +14,7 @@ function lost({ records, restores, answers }: Evidence): string[] {
   const known = new Set([...records, ...restores.flatMap(one => one.lost)].flatMap(jobsIn))
   return answers
     .filter(({ job }) => job !== undefined && !known.has(job))
-    .map(({ deed, job }) => `${deed.id} was told that job ${job} is accepted: the journal has none`)
+    .map(({ deed, job }) => `${deed.id} was accepted as job ${job}, but the journal has no such job`)
 }
 
 function endings({ records, jobs }: Evidence): string[] {
@@ -22,12 +22,12 @@ function endings({ records, jobs }: Evidence): string[] {
   const count = (type: string, job: string): number =>
     outputs.filter(one => one.type === type && one.data['job'] === job).length
   return [...new Set(records.flatMap(jobsIn))].flatMap(job => {
-    const { state = 'not to be found', reason } = jobs.find(({ id }) => id === job) ?? {}
+    const { state = 'missing', reason } = jobs.find(({ id }) => id === job) ?? {}
     const ended = count('job.ended', job)
     const isHeld = state === 'paused' && reason !== undefined
     if (count('job.accepted', job) > 1) return [`job ${job} was accepted twice`]
     if (ended > 1) return [`job ${job} ended ${ended} times`]
-    return ended === 0 && !isHeld ? [`job ${job} never ends: it is ${state}`] : []
+    return ended === 0 && !isHeld ? [`job ${job} never finished: it is ${state}`] : []
   })
 }
 
@@ -52,7 +52,7 @@ function hasty({ records, restores, replies, wire }: Evidence): string[] {
   })
   return [...replies.map(({ job, atMs }) => ({ atMs, name: `job ${job}` })), ...desired]
     .filter(({ atMs, name }) => !durable.get(name)?.some(one => one.fromMs <= atMs && atMs <= one.untilMs))
-    .map(({ atMs, name }) => `central spoke of ${name} at ${atMs} ms, when it was not durable`)
+    .map(({ atMs, name }) => `central reported ${name} at ${atMs} ms, before it was durable`)
 }
 
 interface Desire {

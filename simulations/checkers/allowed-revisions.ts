@@ -26,7 +26,7 @@ function mixed({ sightings, restores }: Evidence): string[] {
     if (values['left'] !== values['right'])
       return [`${toldOf(sighting)}: ${String(values['left'])} and ${String(values['right'])}`]
     const isSame = known.digest === digest && isDeepStrictEqual(known.values, values)
-    return isSame ? [] : [`${toldOf(sighting)}: another saw another content in it`]
+    return isSame ? [] : [`${toldOf(sighting)}: another process saw different content`]
   })
 }
 

@@ -42,7 +42,7 @@ function silentReturns({ sightings, fallbacks, rebuilt, wire, ...evidence }: Evi
     const was = before.snapshot
     if (activation < was.activation) return [`${toldOf(sighting)} after activation ${was.activation}`]
     if (activation === was.activation && revision !== was.revision)
-      return [`${toldOf(sighting)}, which was revision ${was.revision} before`]
+      return [`${toldOf(sighting)}, but that activation was revision ${was.revision} earlier`]
     // A process may miss activations: a step back that was told of in between is the one that it now sees.
     const isAnnounced = announced.some(
       one =>
@@ -56,7 +56,7 @@ function silentReturns({ sightings, fallbacks, rebuilt, wire, ...evidence }: Evi
     )
     return revision >= was.revision || isAnnounced || hasLeft
       ? []
-      : [`${toldOf(sighting)} after revision ${was.revision}, unannounced`]
+      : [`${toldOf(sighting)} after revision ${was.revision}, without a reported fallback`]
   })
 }
 
@@ -105,7 +105,7 @@ function renamed({ wire }: Evidence): string[] {
       const name = `revision ${one.revision} of ${group} in timeline ${timeline}`
       const known = bundles.get(name) ?? one.digest
       bundles.set(name, known)
-      return known === one.digest ? [] : [`${name} is called ${one.digest}, and was ${known} before`]
+      return known === one.digest ? [] : [`${name} has digest ${one.digest}, but had ${known} earlier`]
     })
   })
 }

@@ -38,7 +38,7 @@ function asked({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violatio
     .filter(([by, times]) => (heard.get(by) ?? 0) !== times)
     .map(([by, times]) => ({
       promise: 11,
-      what: `${by} asked ${times} times in record ${record.seq}: the audit has ${heard.get(by) ?? 0}`,
+      what: `${by} made ${times} requests in record ${record.seq}, but the audit log has ${heard.get(by) ?? 0}`,
     }))
 }
 
@@ -48,7 +48,10 @@ function unheard({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violat
   return audits
     .map(({ data }) => String(data['actor']))
     .filter(actor => !asks.has(actor) && !actor.startsWith('node/'))
-    .map(actor => ({ promise: 11, what: `record ${record.seq} has an audit of ${actor}, who asked nothing` }))
+    .map(actor => ({
+      promise: 11,
+      what: `record ${record.seq} has an audit entry for ${actor}, who made no request`,
+    }))
 }
 
 const CHANGES: ReadonlySet<string> = new Set([
@@ -71,7 +74,7 @@ function changes({ record, outputs }: ReadRecord): Violation[] {
   const first = outputs.find(({ type }) => CHANGES.has(type))
   const isAccepted = outputs.some(({ type, data }) => type === 'audit' && data['outcome'] === 'accepted')
   if (first === undefined || isAccepted) return []
-  return [{ promise: 11, what: `${first.type} in record ${record.seq} without an audit that accepted it` }]
+  return [{ promise: 11, what: `${first.type} in record ${record.seq} has no audit entry that accepted it` }]
 }
 
 /** Its idempotency key; empty when it has none. */
@@ -102,7 +105,12 @@ function tokens({ records }: Evidence): Violation[] {
       keys.set(token, known)
       return known.size <= (uses.get(token) ?? 0)
         ? []
-        : [{ promise: 11, what: `token ${token} lets ${key} in, in record ${record.seq}: it was used up` }]
+        : [
+            {
+              promise: 11,
+              what: `token ${token} admitted ${key} in record ${record.seq} after it was used up`,
+            },
+          ]
     })
   })
 }

@@ -39,5 +39,8 @@ export function beyondBounds(view: StateView): Violation[] {
   ]
   return bounds
     .filter(([, count, max]) => count > max)
-    .map(([what, count, max]) => ({ promise: 12, what: `${count} are held: ${what} is ${max}` }))
+    .map(([what, count, max]) => ({
+      promise: 12,
+      what: `count ${count} exceeds the limit: ${what} is ${max}`,
+    }))
 }

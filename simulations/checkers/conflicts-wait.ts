@@ -17,7 +17,12 @@ export function conflictsWait({ records }: Evidence): Violation[] {
       rolling.set(group, job)
       // A rollback takes the place of what rolls: it is a control, and waits for nobody.
       if (other === job || data['policy'] === null) return []
-      return [{ promise: 9, what: `${job} began in ${group} beside ${other}, in record ${record.seq}` }]
+      return [
+        {
+          promise: 9,
+          what: `${job} started in ${group} while ${other} was running, in record ${record.seq}`,
+        },
+      ]
     }),
   )
 }

@@ -20,7 +20,9 @@ function settledTwice({ records }: Evidence): string[] {
       const [key, event] = [String(body['key']), body['event']]
       const known = results.get(key) ?? event
       results.set(key, known)
-      return isDeepStrictEqual(known, event) ? [] : [`effect ${key} came out twice, again in ${record.seq}`]
+      return isDeepStrictEqual(known, event)
+        ? []
+        : [`effect ${key} has a second, different result in record ${record.seq}`]
     }),
   )
 }
@@ -32,8 +34,11 @@ function deliveredAgain({ received, absences, restores }: Evidence): string[] {
     // Central does not know of what it did in the records that a restore took away.
     if (restores.length > 0) return []
     const looks = absences.filter(one => one === delivery).length
-    if (more.length > looks) return [`delivery ${delivery} came ${more.length + 1} times, unasked`]
-    return more.every(body => body === first) ? [] : [`delivery ${delivery} came twice, with other words`]
+    if (more.length > looks)
+      return [`delivery ${delivery} arrived ${more.length + 1} times without a reason to retry`]
+    return more.every(body => body === first)
+      ? []
+      : [`delivery ${delivery} arrived twice with different bodies`]
   })
 }
 
@@ -44,6 +49,8 @@ function requestedTwice({ repetitions, restores }: Evidence): string[] {
     const made = [...new Set(jobs.filter(job => job !== undefined))]
     if (made.some(job => lost.has(job)) || made.length === 0) return []
     if (made.length > 1) return [`${deed}, sent twice, became ${made.join(' and ')}`]
-    return other === undefined ? [`another request than ${deed} went through under its key`] : []
+    return other === undefined
+      ? [`a different request was accepted under the idempotency key of ${deed}`]
+      : []
   })
 }

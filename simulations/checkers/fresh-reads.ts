@@ -17,7 +17,7 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
       const isFit = (index === 0 ? [null] : [null, ...known]).some(
         initial => findImpossible(age, initial) === undefined,
       )
-      const what = `reads and writes of ${key} fit no order: ${age.map(describeOperation).join('; ')}`
+      const what = `reads and writes of ${key} are not linearizable: ${age.map(describeOperation).join('; ')}`
       return [...(isFit ? [] : [{ promise: 13, what }]), ...checkVersions(key, age)]
     })
   })
@@ -43,7 +43,12 @@ function checkVersions(key: string, operations: Operations): Violation[] {
     values.set(version, known)
     return known === did.value
       ? []
-      : [{ promise: 13, what: `version ${version} of ${key} was ${String(known)} and ${String(did.value)}` }]
+      : [
+          {
+            promise: 13,
+            what: `version ${version} of ${key} was both ${String(known)} and ${String(did.value)}`,
+          },
+        ]
   })
 }
 

@@ -20,6 +20,6 @@ export function unknownStaleness({ processes, agents, world }: Cluster): Violati
     if (busy.has(machine.name) || agents.get(machine.name)?.program !== undefined) return []
     const { fromMs, stands } = program.life
     const hadTime = fromMs <= sinceMs && stands.every(({ toMs = Infinity }) => toMs < sinceMs)
-    return hadTime ? [{ promise: 5, what: `${name} calls ${options.group} fresh and has no agent` }] : []
+    return hadTime ? [{ promise: 5, what: `${name} reports ${options.group} as fresh without an agent` }] : []
   })
 }

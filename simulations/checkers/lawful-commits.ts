@@ -37,12 +37,14 @@ export function lawfulCommits({ topology, records, wire }: Evidence): Violation[
       const needed = strong.has(group) ? asked.length : least
       if (ready.length >= needed) return []
       return [
-        `${group} committed ${revision} in record ${read.record.seq} with ${ready.length} of ${asked.length}`,
+        `${group} committed revision ${revision} in record ${read.record.seq} with only ${ready.length} of ${asked.length} nodes`,
       ]
     })
   })
   const unkept = wire.flatMap(one =>
-    (one.unkept ?? []).map(what => `${one.from} calls ${what} staged at ${one.atMs} ms: it is not durable`),
+    (one.unkept ?? []).map(
+      what => `${one.from} reported ${what} as staged at ${one.atMs} ms, but it is not durable`,
+    ),
   )
   return [...hasty, ...unkept].map(what => ({ promise: 3, what }))
 }

@@ -52,7 +52,7 @@ export function findImpossible(
     const key = JSON.stringify([next, open, now.value])
     if (seen.has(key)) continue
     if (seen.add(key).size > STATES_MAX)
-      throw new RangeError(`more than ${STATES_MAX} states: the history is too wide`)
+      throw new RangeError(`more than ${STATES_MAX} states: the history has too many concurrent operations`)
     for (const index of open)
       for (const value of outcomes((all[index] as Operation).did, now.value))
         stack.push({ next, open: open.filter(other => other !== index), value })

@@ -40,7 +40,7 @@ test('a member that is declared dead and is well breaks the promise, unless some
   const [central, n1, n2] = [lifeOf('central'), lifeOf('n1'), lifeOf('n2')]
   const lives = [central, n1, n2]
   const death = [told(100_000, n1, 'MEMBER_DEAD', 'n2')]
-  t.regex(judged(lives, death)[0] ?? '', /n1 declares n2 dead at 100\.000 s, which is well/)
+  t.regex(judged(lives, death)[0] ?? '', /n1 declared the healthy node n2 dead at 100\.000 s/)
   const spanOf = (fromMs: number, toMs: number) => [{ fault: PARTITION, fromMs, toMs }]
   t.is(judged(lives, death, { spans: spanOf(80_000, 81_000) }).length, 0)
   t.is(judged(lives, death, { spans: spanOf(10_000, 11_000) }).length, 1)
@@ -68,7 +68,7 @@ test('the journal may not call a node offline that could be reached all the time
   const [record] = journalOf([[['liveness', change]], []])
   const lives = [lifeOf('central'), lifeOf('n1'), lifeOf('n2')]
   const records = record === undefined ? [] : [{ ...record, atMs: 100_000 }]
-  t.regex(judged(lives, [], { records })[0] ?? '', /n2 is journaled offline/)
+  t.regex(judged(lives, [], { records })[0] ?? '', /n2 was recorded as offline/)
   const young = { ...lifeOf('n2'), atMs: 90_000 }
   t.is(judged([lifeOf('central'), lifeOf('n1'), young], [], { records }).length, 0)
 })

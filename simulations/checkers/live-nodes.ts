@@ -57,7 +57,7 @@ class GossipJudge {
       if (type !== 'MEMBER_DEAD' || life === undefined) return []
       if (!isWell(life, fromMs, atMs) || stands(observer, fromMs, atMs)) return []
       if (this.#isDisturbed(PATH_FAULTS, fromMs, atMs)) return []
-      return [broken(`${observer.machine} declares ${life.machine} dead at ${told(atMs)}, which is well`)]
+      return [broken(`${observer.machine} declared the healthy node ${life.machine} dead at ${told(atMs)}`)]
     })
   }
 
@@ -78,7 +78,9 @@ class GossipJudge {
         .filter(other => other.id !== life.id && isWell(other, goneMs - SETTLED_MS, dueMs))
         .filter(other => this.#believesIn(other, life, goneMs) && this.#believesIn(other, life, dueMs))
         .map(({ machine }) =>
-          broken(`${machine} does not know ${told(dueMs)} that ${life.machine} died ${told(goneMs)}`),
+          broken(
+            `${machine} had not detected by ${told(dueMs)} that ${life.machine} died at ${told(goneMs)}`,
+          ),
         )
     })
   }
@@ -98,7 +100,9 @@ class GossipJudge {
           if (!isWell(life, fromMs, atMs) || !ranThrough(central, fromMs, atMs)) return []
           if (this.#isDisturbed(PATH_FAULTS, fromMs, atMs) || this.#isDisturbed(JOURNAL_FAULTS, fromMs, atMs))
             return []
-          return [broken(`${node} is journaled offline at ${told(atMs)}, and could be reached all the time`)]
+          return [
+            broken(`${node} was recorded as offline at ${told(atMs)}, although it was always reachable`),
+          ]
         })
       }),
     )
@@ -165,7 +169,10 @@ function told(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`
 }
 
-/** What the presets promise, written down a second time: from `docs/guides/operate/failure-detection.md`, not from the product. */
+/**
+ * What the presets promise, written down a second time: from `docs/guides/operate/failure-detection.md`, not from
+ * the product.
+ */
 const GOSSIP_PROMISES = {
   lan: { periodMs: 1_000, tail: 0.8, patience: 3, roundMs: 200 },
   safe: { periodMs: 1_000, tail: 1, patience: 4, roundMs: 200 },

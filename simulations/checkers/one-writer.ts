@@ -29,7 +29,7 @@ function epochs({ records }: Evidence): string[] {
       claimed.add(claim)
     }
     if (!writers.has(name)) writers.set(name, writer)
-    if (!claimed.has(name)) return [`record ${record.seq} is of ${name}, which nobody claimed`]
+    if (!claimed.has(name)) return [`record ${record.seq} belongs to ${name}, which no leader claimed`]
     if (isBelow(record, before)) return [`record ${record.seq} of ${name} comes after ${told(before)}`]
     return writers.get(name) === writer ? [] : [`${name} has a second writer in record ${record.seq}`]
   })
@@ -53,7 +53,7 @@ function obeyed({ wire, rebuilt, spans }: Evidence): string[] {
     if (before === undefined || !isBelow(order, before) || isRotten) highest.set(`${from} ${lives}`, order)
     return before === undefined || !isBelow(order, before) || isRotten
       ? []
-      : [`the agent of ${from} obeys ${told(order)} at ${atMs} ms, after ${told(before)}`]
+      : [`the agent of ${from} accepted a command from ${told(order)} at ${atMs} ms, after ${told(before)}`]
   })
 }
 

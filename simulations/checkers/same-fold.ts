@@ -42,7 +42,7 @@ export function sameFold({ records, states, foldsFrom }: Evidence): Violation[] 
   for (const { central, seq } of states.filter(one => one.recordHash === undefined && one.seq > 0))
     violations.push({
       promise: 6,
-      what: `${central} had folded record ${seq}, which the journal did not have`,
+      what: `${central} applied record ${seq}, which was not in the journal`,
     })
   for (const { record } of records.slice(kernel.position.seq)) {
     const { seq, hash } = record
@@ -56,7 +56,10 @@ export function sameFold({ records, states, foldsFrom }: Evidence): Violation[] 
     const seen = states.filter(one => one.seq === seq && one.recordHash === hash)
     const digest = seen.length === 0 ? '' : digestOfBytes(encodeState(kernel.state))
     for (const { central } of seen.filter(one => one.digest !== digest))
-      violations.push({ promise: 6, what: `${central} had another state than record ${seq} folds to` })
+      violations.push({
+        promise: 6,
+        what: `the state of ${central} differs from a replay up to record ${seq}`,
+      })
   }
   return violations
 }

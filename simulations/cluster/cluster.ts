@@ -216,10 +216,7 @@ export class Cluster {
     // An agent that is started again says it again.
     if (this.fallbacks.some(known => isDeepStrictEqual(known, one))) return
     const { from, reason } = fallback as { readonly from?: unknown; readonly reason?: unknown }
-    this.world.tell(
-      program.name,
-      `went back from revision ${String(from)} of ${group} by itself: ${String(reason)}`,
-    )
+    this.world.tell(program.name, `fell back from revision ${String(from)} of ${group}: ${String(reason)}`)
     this.fallbacks.push(one)
   }
 

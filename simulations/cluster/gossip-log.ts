@@ -97,7 +97,7 @@ export class GossipLog {
 }
 
 function wordsOf(type: SightingType, name: string): string {
-  return type === 'MEMBER_SUSPECT' ? `suspected ${name}, which did not answer` : `declared ${name} dead`
+  return type === 'MEMBER_SUSPECT' ? `suspected ${name}, which did not respond` : `declared ${name} dead`
 }
 
 /** One step in so many of a forger carries a lie. */

@@ -127,7 +127,7 @@ export class SimulatedAgent {
   #ended(program: Program, error: unknown): void {
     if (!program.isAlive || error === undefined) return
     this.failure = error
-    program.logger.error({ err: error }, 'ended by itself')
+    program.logger.error({ err: error }, 'exited with an error')
     program.kill('exit')
   }
 }

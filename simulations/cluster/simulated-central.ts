@@ -25,7 +25,7 @@ export const LINK_PORT = 7601
 /** What an admin's request waits for its answer: less than a storm lasts, so that he asks again within it. */
 const REQUEST_TIMEOUT_MS = 10_000
 /** How a story tells that a central has another role. */
-const TURNS = { follows: 'began to follow', leads: 'took the lead' } as const
+const TURNS = { follows: 'became a follower', leads: 'became the leader' } as const
 /** How soon a supervisor starts a central again that could not lead any more. */
 const SUPERVISOR_MS = 1_000
 const API_KEY = 'konor_simulated'
@@ -150,7 +150,7 @@ export class SimulatedCentral {
     const { world } = this.machine
     const there = this.#network.linkDelayMs(from.machine.name, this.machine.name)
     return new Promise((resolve, reject) => {
-      const cancel = from.later(REQUEST_TIMEOUT_MS, () => reject(unreachable('no answer in time')))
+      const cancel = from.later(REQUEST_TIMEOUT_MS, () => reject(unreachable('timed out')))
       const answer = (act: () => void): void => {
         const back = this.#network.linkDelayMs(this.machine.name, from.machine.name)
         if (this.#network.isBlocked(this.machine.name, from.machine.name)) return
@@ -163,10 +163,10 @@ export class SimulatedCentral {
         if (this.#network.isBlocked(from.machine.name, this.machine.name) || !this.machine.isUp) return
         const { program, control } = this
         if (program === undefined || control === undefined)
-          return answer(() => reject(unreachable('nobody listens')))
+          return answer(() => reject(unreachable('connection refused')))
         // The operating system closes its connections; a machine without power closes nothing.
         program.onEnd(end => {
-          if (end !== 'power') answer(() => reject(unreachable('the connection broke')))
+          if (end !== 'power') answer(() => reject(unreachable('connection reset')))
         })
         program.enter(() => {
           program.heard((async () => work(control))()).then(
@@ -196,7 +196,7 @@ export class SimulatedCentral {
       const composed = await composeCentral({ ...this.#parts(program), journal, arrival, onDeposed }, closers)
       if (!program.isAlive) return
       this.#composed = composed
-      program.machine.world.tell(program.name, `took the lead at ${composed.control.index()}`, 'turn')
+      program.machine.world.tell(program.name, `became the leader at ${composed.control.index()}`, 'turn')
       this.onLeads()
     } catch (error) {
       this.#failed(program, error)
@@ -219,7 +219,7 @@ export class SimulatedCentral {
     this.failure = cause
     const code = isKonorError(cause) ? cause.code : undefined
     this.failures.push({ atMs: program.machine.world.nowMs, code, what: String(cause) })
-    program.logger.error({ err: cause }, 'could not go on')
+    program.logger.error({ err: cause }, 'stopped with an error')
     program.kill('exit')
   }
 
@@ -286,5 +286,5 @@ export function adminCaller(name: string): Caller {
 }
 
 function unreachable(why: string): KonorError {
-  return new KonorError('KONOR_CLI_UNREACHABLE', `central did not answer: ${why}`)
+  return new KonorError('KONOR_CLI_UNREACHABLE', `central did not respond: ${why}`)
 }

@@ -54,10 +54,10 @@ export class SimulatedReceiver {
   postFrom(program: Program): PostDelivery {
     return ({ headers, body, signal }) =>
       new Promise((resolve, reject) => {
-        signal.addEventListener('abort', () => reject(new Error('cut off')))
+        signal.addEventListener('abort', () => reject(new Error('aborted')))
         this.#ask(program, () => {
           const mood = this.#moodNow()
-          if (mood === 'away') return () => reject(new Error('nobody listens'))
+          if (mood === 'away') return () => reject(new Error('connection refused'))
           if (mood === 'refuses') return () => resolve({ status: UNAVAILABLE })
           const delivery = headers[DELIVERY_HEADER] ?? ''
           this.received.push({ atMs: this.#machine.world.nowMs, delivery, body })

@@ -68,7 +68,7 @@ withTerraform('a Terraform state is adopted without a change, edited by hand, an
   await konor(0, `deploy db ${DB} --replace terraform_data.db`)
   t.regex(
     (await konor(1, `rollout status ${DB}`)).out,
-    /replace terraform_data\.db \(the order has --replace\)/,
+    /replace terraform_data\.db \(requested with --replace\)/,
   )
   await konor(0, `rollout promote ${DB} --wait`)
   t.not((await view()).outputs.id, id)

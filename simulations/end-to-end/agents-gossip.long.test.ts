@@ -40,7 +40,7 @@ class AgentProgram {
   }
 
   get id(): string | undefined {
-    return this.told.findLast(({ msg }) => msg === 'takes part in gossip')?.member
+    return this.told.findLast(({ msg }) => msg === 'gossip started')?.member
   }
 
   /** Every event that it told of a member, in order. */

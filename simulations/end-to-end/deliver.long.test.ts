@@ -56,7 +56,7 @@ withCluster(
     await pollUntil('it is pushed, and the runner has no answer', () => existsSync(pushed), LONG)
     await killAll()
     rmSync(hold)
-    await waitsFor(/has not begun its sync/)
+    await waitsFor(/has not started its sync/)
     await killAll()
     argo.isAsleep = false
     t.like(await ended(job), { state: 'succeeded' })
@@ -103,7 +103,7 @@ withCluster('an old success is none, a stuck sync gives way, and abort and retry
   await ended(await order('small'))
   argo.isAsleep = true
   const stuck = await order('stuck')
-  t.like(await waitsFor(/has not begun its sync/), { state: 'changing', outputs: { size: 'small' } })
+  t.like(await waitsFor(/has not started its sync/), { state: 'changing', outputs: { size: 'small' } })
   argo.isAsleep = false
   await waitsFor(/its sync is Running: waiting for a hook/)
   await steer('abort')
@@ -179,7 +179,7 @@ withCluster('without Argo CD it is committed and no more; what must not be in Gi
   t.regex((await ended(await order('small', 'Secret'))).reason ?? '', /Secret\/extra: a Secret with data/)
   t.regex((await ended(await order('random'))).reason ?? '', /renders it differently each time/)
   repository.hook('pre-receive', 'echo main is protected; exit 1')
-  t.regex((await ended(await order('small'))).reason ?? '', /refuses the push: remote: main is protected/)
+  t.regex((await ended(await order('small'))).reason ?? '', /rejected the push: remote: main is protected/)
   t.deepEqual(repository.authors(), ['Ana'])
   repository.hook('pre-receive', 'true')
   const paths = [DB, '/a/b-c', '/a-b/c', '/a/b/c']

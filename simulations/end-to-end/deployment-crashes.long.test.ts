@@ -56,7 +56,7 @@ withTerraform(
     world.set('hold')
     await world.inEffect()
     const retried = await steer('retry')
-    t.regex((await inState('paused')).waitsFor ?? '', /only half made the last time/)
+    t.regex((await inState('paused')).waitsFor ?? '', /it is tainted/)
     await steer('promote')
     await world.inEffect()
     await steer('abort')

@@ -33,9 +33,7 @@ test.serial(
     await control.put('/web/limit', 1)
     for (const agent of agents) {
       await until(`${agent.name} reads 1`, async () => (await limitOf(agent)) === '1')
-      await until(`${agent.name} is a member`, () =>
-        agent.log.includes('a member let this node into the gossip'),
-      )
+      await until(`${agent.name} is a member`, () => agent.log.includes('joined gossip through a member'))
     }
     // In good order, so that they have written down where the others are.
     await Promise.all([away.program.stop(), removed.program.stop()])
@@ -60,12 +58,12 @@ test.serial(
 
     removed.start()
     await until('the removed node says what keeps it out', () =>
-      removed.log.includes('is kept out of the gossip'),
+      removed.log.includes('is locked out of gossip'),
     )
     away.start()
     await until('the other serves what the group committed', async () => (await limitOf(away)) === '2')
-    t.regex(away.log, /handed over the gossip keys/)
-    t.notRegex(removed.log, /handed over the gossip keys/)
+    t.regex(away.log, /received gossip keys from a member/)
+    t.notRegex(removed.log, /received gossip keys from a member/)
     t.is(await limitOf(removed), '1')
   },
 )

@@ -9,7 +9,7 @@ import { testWith } from '../kit/test-with.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
 const LONG = { timeoutMs: 120_000 }
-const NO_WORDS = /lacks the permission to subscribe to konor\.konor\.word/
+const NO_WORDS = /lacks permission to subscribe to konor\.konor\.word/
 
 async function health({ control }: Central): Promise<HealthView> {
   return (await control.send<HealthView>('GET', '/health/ready')).body
@@ -92,8 +92,8 @@ testWithNats('storage that runs out is warned of, then named with what helps', a
   let answer = await write()
   while (answer.status === 202) answer = await write()
   t.like(answer, { status: 507, body: { code: 'KONOR_JOURNAL_FULL' } })
-  t.regex(JSON.stringify(answer.body), /start NATS again/)
-  t.false((await untilSaid(central, 'storage', /is full.*start NATS again/)).ready)
+  t.regex(JSON.stringify(answer.body), /restart NATS/)
+  t.false((await untilSaid(central, 'storage', /is full.*restart NATS/)).ready)
 
   for (const server of nats.servers) server.reconfigure(all => all.replace('4MB', '40MB'))
   await pollUntil('it is ready again', async () => (await health(central)).ready, LONG)

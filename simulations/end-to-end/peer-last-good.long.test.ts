@@ -40,7 +40,7 @@ test.serial('a node that was off during a commit has it from a peer while centra
   await control.put('/web/limit', 1)
   await until('all read 1', async () => (await read('n2')).values.limit === 1)
   for (const { name, program } of agents)
-    await until(`${name} takes part in gossip`, () => program.stderr.includes('takes part in gossip'))
+    await until(`${name} takes part in gossip`, () => program.stderr.includes('gossip started'))
 
   // In good order, so that it has written down where the others are.
   await n2.program.stop()

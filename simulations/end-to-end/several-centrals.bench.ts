@@ -10,7 +10,7 @@ const KEY = '/api/v1/config/web/counter'
 
 async function write({ control }: Central, value: number): Promise<string> {
   const { status, headers, body } = await control.send('PUT', KEY, { value })
-  if (status !== 202) throw new Error(`a write was answered ${status}: ${JSON.stringify(body)}`)
+  if (status !== 202) throw new Error(`a write returned ${status}: ${JSON.stringify(body)}`)
   return headers.get('konor-index') ?? ''
 }
 
@@ -22,7 +22,7 @@ async function timed(act: () => Promise<unknown>): Promise<number> {
 
 function print(what: string, timesMs: readonly number[]): void {
   const [p50, most] = [quantile(timesMs, 0.5), Math.max(...timesMs)].map(ms => Math.round(ms))
-  console.log(`${what}: median ${p50} ms, most ${most} ms, of ${timesMs.length}`)
+  console.log(`${what}: median ${p50} ms, max ${most} ms, ${timesMs.length} samples`)
 }
 
 const { path, missing } = await needSystemProgram('nats-server')
@@ -32,7 +32,7 @@ const cluster = await CentralsCluster.start({ teardown: end => void ends.push(en
 const follower = async (): Promise<Central> => {
   const leader = await cluster.leader()
   const other = cluster.centrals.find(central => central !== leader)
-  if (other === undefined) throw new Error('there are three')
+  if (other === undefined) throw new Error('expected three centrals')
   return other
 }
 
@@ -43,7 +43,7 @@ for (let n = 0; n < WRITES; n++) {
   const readMs = await timed(() => control.send('GET', KEY))
   behindMs.push(Math.max(0, (await timed(() => control.send('GET', `${KEY}?index=${index}`))) - readMs))
 }
-print('a follower is behind an answered write by', behindMs)
+print('follower lag after an acknowledged write', behindMs)
 
 /** The longest that a write at `central` waited for its answer while `harm` happened and until writes go on. */
 async function longestWrite(central: Central, harm: () => Promise<unknown>): Promise<number> {
@@ -68,6 +68,9 @@ async function withoutLeader(end: (leader: Central) => Promise<unknown>): Promis
   }
   return waitsMs
 }
-print('when the leader is killed a write waits', await withoutLeader(({ member }) => member.kill()))
-print('when it is told to end a write waits', await withoutLeader(({ member }) => member.program.stop()))
+print('write delay after the leader is killed', await withoutLeader(({ member }) => member.kill()))
+print(
+  'write delay after the leader shuts down gracefully',
+  await withoutLeader(({ member }) => member.program.stop()),
+)
 for (const end of ends.toReversed()) await end()

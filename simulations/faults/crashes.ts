@@ -16,7 +16,7 @@ export const CRASHES: Recipes<{
 }> = {
   crash: {
     draw: draw => ({ program: draw.program(), downMs: draw.around(2_000) }),
-    tell: ({ program, downMs }) => `${program} is killed, and started again after ${seconds(downMs)}`,
+    tell: ({ program, downMs }) => `${program} is killed and restarts after ${seconds(downMs)}`,
     begin({ cluster, once, later }, { program, downMs }) {
       const running = cluster.program(program)
       if (running === undefined) return
@@ -32,7 +32,7 @@ export const CRASHES: Recipes<{
       return { program, point: draw.pick(POINTS_OF[role]), downMs: draw.around(2_000) }
     },
     tell: ({ program, point, downMs }) =>
-      `${program} is killed at ${point}, and started again after ${seconds(downMs)}`,
+      `${program} is killed at ${point} and restarts after ${seconds(downMs)}`,
     begin({ cluster, once, later, waits }, { program, point, downMs }) {
       const { world } = cluster
       const { onPoint } = world
@@ -50,7 +50,7 @@ export const CRASHES: Recipes<{
   },
   pause: {
     draw: draw => ({ program: draw.program(), forMs: draw.around(8_000) }),
-    tell: ({ program, forMs }) => `${program} stands still for ${seconds(forMs)}`,
+    tell: ({ program, forMs }) => `${program} is suspended for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { program, forMs }) {
       const running = cluster.program(program)
       if (running === undefined) return

@@ -40,13 +40,13 @@ export const DATAGRAM_FAULTS: Recipes<{
       forMs: draw.around(6_000),
     })),
     tell: ({ machine, spreadMs, forMs }) =>
-      `datagrams to and from ${machine} come up to ${spreadMs} ms late, some twice, for ${seconds(forMs)}`,
+      `datagrams to and from ${machine} are delayed by up to ${spreadMs} ms, and some duplicated, for ${seconds(forMs)}`,
     begin: (strike, { machine, spreadMs, forMs }) =>
       worsen(strike, machine, forMs, { copies: 0.5, spreadMs }),
   },
   'datagram-cut': {
     draw: ifGossip(draw => ({ machine: draw.machine(), to: draw.machine(), forMs: draw.around(6_000) })),
-    tell: ({ machine, to, forMs }) => `no datagram of ${machine} reaches ${to} for ${seconds(forMs)}`,
+    tell: ({ machine, to, forMs }) => `no datagram from ${machine} reaches ${to} for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { machine, to, forMs }) {
       const { datagrams } = cluster.network
       datagrams.setConditions(machine, to, { ...GOOD_DATAGRAMS, loss: 1 })
@@ -60,7 +60,7 @@ export const DATAGRAM_FAULTS: Recipes<{
       forMs: draw.around(6_000),
     })),
     tell: ({ machine, echoMs, forMs }) =>
-      `whatever datagrams ${machine} sends or gets come again within ${seconds(echoMs)}, for ${seconds(forMs)}`,
+      `datagrams to and from ${machine} are replayed within ${seconds(echoMs)}, for ${seconds(forMs)}`,
     begin: (strike, { machine, echoMs, forMs }) => worsen(strike, machine, forMs, { echoMs }),
   },
   garble: {
@@ -70,13 +70,12 @@ export const DATAGRAM_FAULTS: Recipes<{
       forMs: draw.around(6_000),
     })),
     tell: ({ machine, share, forMs }) =>
-      `${percent(share)} of the datagrams of ${machine} come again with a bit changed, for ${seconds(forMs)}`,
+      `${percent(share)} of the datagrams of ${machine} are replayed with a flipped bit, for ${seconds(forMs)}`,
     begin: (strike, { machine, share, forMs }) => worsen(strike, machine, forMs, { garbled: share }),
   },
   forge: {
     draw: ifGossip(draw => ({ machine: draw.machine(), forMs: draw.around(6_000) })),
-    tell: ({ machine, forMs }) =>
-      `${machine} says in gossip what only others can say of themselves, for ${seconds(forMs)}`,
+    tell: ({ machine, forMs }) => `${machine} forges gossip updates from other members for ${seconds(forMs)}`,
     begin({ cluster: { gossip, world }, id, lasts }, { machine, forMs }) {
       gossip.forgers.set(machine, world.random(`forger ${id}`))
       lasts(forMs, () => gossip.forgers.delete(machine))
@@ -84,14 +83,14 @@ export const DATAGRAM_FAULTS: Recipes<{
   },
   'rotate-key': {
     draw: ifGossip(() => ({ forMs: 0 })),
-    tell: () => 'an admin rotates the key of gossip',
+    tell: () => 'an admin rotates the gossip key',
     /** One rotation at a time: another is refused, and so is any while no central leads. */
     begin({ cluster: { admin, central, world }, once }) {
       once()
       central
         .request(admin, control => control.rotateGossipKey(adminCaller('rotation')))
         .then(
-          () => world.tell('admin', 'began to rotate the gossip key'),
+          () => world.tell('admin', 'started to rotate the gossip key'),
           (error: unknown) => world.tell('admin', `could not rotate the gossip key: ${String(error)}`),
         )
     },

@@ -45,7 +45,7 @@ export class Injector {
           span.toMs = undefined
           this.#endAfter(forMs, () => {
             span.toMs = world.nowMs
-            world.tell('fault', `${fault.id} is over`, 'turn')
+            world.tell('fault', `${fault.id} ended`, 'turn')
             undo()
           })
         },

@@ -19,18 +19,18 @@ export const JOURNAL_FAULTS: Recipes<{
 }> = {
   'journal-full': {
     draw: draw => ({ forMs: draw.around(8_000) }),
-    tell: ({ forMs }) => `the disk of the journal is full for ${seconds(forMs)}`,
+    tell: ({ forMs }) => `the journal's disk is full for ${seconds(forMs)}`,
     begin: (strike, { forMs }) => worsen(strike, forMs, { isFull: true }),
   },
   'journal-unclear': {
     draw: draw => ({ share: draw.share(0.05, 0.45), forMs: draw.around(8_000) }),
     tell: ({ share, forMs }) =>
-      `of ${percent(share)} of appends central does not hear whether they happened, for ${seconds(forMs)}`,
+      `${percent(share)} of journal appends have an unknown outcome for ${seconds(forMs)}`,
     begin: (strike, { share, forMs }) => worsen(strike, forMs, { ambiguous: share }),
   },
   'journal-slow': {
     draw: ifAlone(draw => ({ appendMs: 20 + draw.integer(1_500), forMs: draw.around(6_000) })),
-    tell: ({ appendMs, forMs }) => `the journal takes ${appendMs} ms for an append, for ${seconds(forMs)}`,
+    tell: ({ appendMs, forMs }) => `journal appends take ${appendMs} ms for ${seconds(forMs)}`,
     begin: (strike, { appendMs, forMs }) => worsen(strike, forMs, { appendMs }),
   },
   'older-backup': {
@@ -40,7 +40,7 @@ export const JOURNAL_FAULTS: Recipes<{
       isSame: draw.integer(4) === 0,
     })),
     tell: ({ agoMs, forMs, isSame }) =>
-      `an operator stops central, restores a backup of ${seconds(agoMs)} ago${isSame ? ', or the one that he restored last,' : ','} ` +
+      `an operator stops central, restores a backup from ${seconds(agoMs)} ago${isSame ? ' (or the last restored backup),' : ','} ` +
       `and starts it after ${seconds(forMs)}`,
     /** No backup is older than the storm: that nodes joined at all is not lost. */
     begin({ cluster, atMs, lasts }, { agoMs, isSame, forMs }) {

@@ -24,7 +24,7 @@ export const LEADER_FAULTS: Recipes<{
 }> = {
   'leader-crash': {
     draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
-    tell: ({ forMs }) => `the leader is killed, and started again after ${seconds(forMs)}`,
+    tell: ({ forMs }) => `the leader is killed and restarts after ${seconds(forMs)}`,
     begin({ cluster, lasts }, { forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return
@@ -34,7 +34,7 @@ export const LEADER_FAULTS: Recipes<{
   },
   'leader-stop': {
     draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
-    tell: ({ forMs }) => `the leader is told to end, and started again after ${seconds(forMs)}`,
+    tell: ({ forMs }) => `the leader shuts down gracefully and restarts after ${seconds(forMs)}`,
     begin({ cluster, lasts }, { forMs }) {
       const { leading } = cluster.central
       if (leading === undefined) return
@@ -45,7 +45,7 @@ export const LEADER_FAULTS: Recipes<{
   },
   'leader-pause': {
     draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
-    tell: ({ forMs }) => `the leader stands still for ${seconds(forMs)}`,
+    tell: ({ forMs }) => `the leader is suspended for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return
@@ -56,7 +56,7 @@ export const LEADER_FAULTS: Recipes<{
   'leader-off-log': {
     draw: ifSeveral(draw => ({ stops: draw.pick(STOPS), forMs: draw.around(9_000) })),
     tell: ({ stops, forMs }) =>
-      `${WAYS[stops]} the leader and the log for ${seconds(forMs)}; agents reach it`,
+      `${WAYS[stops]} the leader and the log for ${seconds(forMs)}, but agents can reach the leader`,
     begin({ cluster, lasts }, { stops, forMs }) {
       const leader = leaderOf(cluster)
       if (leader !== undefined) lasts(forMs, cut(cluster, [leader], ['log'], stops))
@@ -64,7 +64,7 @@ export const LEADER_FAULTS: Recipes<{
   },
   'leader-alone': {
     draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
-    tell: ({ forMs }) => `the leader reaches nobody but the log for ${seconds(forMs)}`,
+    tell: ({ forMs }) => `the leader can reach only the log for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { forMs }) {
       const leader = leaderOf(cluster)
       const others = [...cluster.machines.keys()].filter(name => name !== leader && name !== 'log')
@@ -74,7 +74,7 @@ export const LEADER_FAULTS: Recipes<{
   'claim-race': {
     draw: ifSeveral(draw => ({ appendMs: 200 + draw.integer(1_500), forMs: 8_000 + draw.around(9_000) })),
     tell: ({ appendMs, forMs }) =>
-      `the leader is killed for ${seconds(forMs)}, and the log takes ${appendMs} ms for an append`,
+      `the leader is killed for ${seconds(forMs)}, and log appends take ${appendMs} ms`,
     begin({ cluster, lasts }, { appendMs, forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return

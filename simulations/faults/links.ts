@@ -44,7 +44,7 @@ export const LINK_FAULTS: Recipes<{
       forMs: draw.around(15_000),
     }),
     tell: ({ machine, at, when }) =>
-      `the link of ${machine} breaks at a ${at}, ${when === 'sent' ? 'which is lost' : 'which is taken'}`,
+      `the link of ${machine} drops ${when === 'sent' ? 'before' : 'after'} a ${at} message arrives`,
     begin({ cluster: { world }, once, waits }, { machine, at, when, after, forMs }) {
       let left = after
       const cut = ({ from, to, isSent, bytes }: WireMessage): boolean => {
@@ -61,15 +61,14 @@ export const LINK_FAULTS: Recipes<{
   },
   'full-link': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(2_000) }),
-    tell: ({ machine, forMs }) =>
-      `there is hardly any room left on the links of ${machine} for ${seconds(forMs)}`,
+    tell: ({ machine, forMs }) => `the link buffers of ${machine} are almost full for ${seconds(forMs)}`,
     begin: ({ cluster: { network, world }, lasts }, { machine, forMs }) =>
       lasts(forMs, network.troubles.jam(machine, world.nowMs)),
   },
   'spoilt-bundles': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(8_000) }),
     tell: ({ machine, forMs }) =>
-      `bundles reach ${machine} with a bit changed for ${seconds(forMs)}; then admins ask for another try`,
+      `bundles reach ${machine} with a flipped bit for ${seconds(forMs)}, then admins retry`,
     begin({ cluster, id, lasts }, { machine, forMs }) {
       const { spoils } = cluster.network.troubles
       spoils.set(machine, spoil)
@@ -79,7 +78,7 @@ export const LINK_FAULTS: Recipes<{
           cluster.central
             .request(cluster.admin, control => control.rollout(name, 'retry', adminCaller(id)))
             .catch((error: unknown) =>
-              cluster.world.tell('admin', `another try of ${name} was refused: ${String(error)}`),
+              cluster.world.tell('admin', `retry of ${name} was rejected: ${String(error)}`),
             )
       })
     },
@@ -87,7 +86,7 @@ export const LINK_FAULTS: Recipes<{
   'stale-central': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(5_000) }),
     tell: ({ machine, forMs }) =>
-      `a central that was deposed answers the agent of ${machine} for ${seconds(forMs)}`,
+      `a deposed leader responds to the agent of ${machine} for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { machine, forMs }) {
       const undo = cluster.staleCentral.answers(machine)
       if (undo !== undefined) lasts(forMs, undo)

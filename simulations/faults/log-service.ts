@@ -25,8 +25,7 @@ export const LOG_FAULTS: Recipes<{
 }> = {
   'log-election': {
     draw: ifStream(draw => ({ electionMs: 200 + draw.integer(5_000) })),
-    tell: ({ electionMs }) =>
-      `the server that leads the log is lost, and the next one leads after ${seconds(electionMs)}`,
+    tell: ({ electionMs }) => `the log's leader fails, and a new one is elected after ${seconds(electionMs)}`,
     begin({ cluster, once }, { electionMs }) {
       once()
       cluster.central.sharedLog?.service?.changeLeader(electionMs)
@@ -39,28 +38,28 @@ export const LOG_FAULTS: Recipes<{
       forMs: draw.around(6_000),
     })),
     tell: ({ central, forMs }) =>
-      `the server that leads the log is alone with ${central} for ${seconds(forMs)}`,
+      `the log's leader and ${central} are partitioned from the rest for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { central, electionMs, forMs }) {
       const service = cluster.central.sharedLog?.service
       service?.isolateLeader([central], electionMs)
       if (service !== undefined) lasts(forMs, () => service.healSides())
     },
   },
-  'log-lag': trouble('replicas of the log are late', share => ({ lagMs: share * 6_000 })),
-  'log-answers-lost': trouble('answers of the log are lost', share => ({ answersLost: share })),
-  'log-late': trouble('requests reach the log when nobody waits any more', share => ({
+  'log-lag': trouble('log replicas lag', share => ({ lagMs: share * 6_000 })),
+  'log-answers-lost': trouble('log responses are lost', share => ({ answersLost: share })),
+  'log-late': trouble('requests reach the log after they time out', share => ({
     requestsLate: share,
   })),
-  'log-in-flight': trouble('the log refuses appends for others that are on their way', share => ({
+  'log-in-flight': trouble('the log rejects appends while others are in flight', share => ({
     inFlight: share,
   })),
-  'log-redelivery': trouble('the log delivers twice, and leaves some out', share => ({
+  'log-redelivery': trouble('the log duplicates some messages and skips others', share => ({
     doubled: share,
     skipped: share / 4,
   })),
-  'log-stall': trouble('consumers of the log fall silent', share => ({ stalls: share })),
-  'log-words-lost': trouble('beats of leaders are lost', share => ({ wordsLost: share })),
-  'log-forgets': trouble('the log knows no message again, and its answers are lost', share => ({
+  'log-stall': trouble('log consumers stall', share => ({ stalls: share })),
+  'log-words-lost': trouble('leader heartbeats are lost', share => ({ wordsLost: share })),
+  'log-forgets': trouble('the log does not deduplicate messages, and its responses are lost', share => ({
     dedupeMs: 0,
     answersLost: share,
   })),
@@ -75,7 +74,7 @@ function ifStream<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detai
 function trouble(what: string, worseBy: (share: number) => Partial<LogConditions>): Recipe<Shared> {
   return {
     draw: ifStream(draw => ({ share: draw.share(0.05, 0.5), forMs: draw.around(6_000) })),
-    tell: ({ share, forMs }) => `${what}, ${percent(share)} of what can be, for ${seconds(forMs)}`,
+    tell: ({ share, forMs }) => `${what} (intensity ${percent(share)}) for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { share, forMs }) {
       const conditions = cluster.central.sharedLog?.service?.conditions
       if (conditions === undefined) return

@@ -19,7 +19,7 @@ export const MACHINE_FAULTS: Recipes<{
 }> = {
   power: {
     draw: draw => ({ machine: draw.machine(), downMs: draw.around(draw.pick([5_000, 5_000, 20_000])) }),
-    tell: ({ machine, downMs }) => `${machine} has no power for ${seconds(downMs)}`,
+    tell: ({ machine, downMs }) => `${machine} loses power for ${seconds(downMs)}`,
     begin({ cluster, lasts }, { machine, downMs }) {
       if (cluster.machines.get(machine)?.isUp !== true) return
       lasts(downMs, () => cluster.regainPower(machine))
@@ -34,7 +34,7 @@ export const MACHINE_FAULTS: Recipes<{
       forMs: draw.around(4_000),
     }),
     tell: ({ machine, step, after }) =>
-      `${machine} loses power in the middle of its ${after + 1}. next ${step} to its disk`,
+      `${machine} loses power during disk ${step} number ${after + 1} from now`,
     begin({ cluster, lasts }, { machine, step, after, forMs }) {
       const files = cluster.machines.get(machine)?.files
       if (files === undefined) return
@@ -54,8 +54,7 @@ export const MACHINE_FAULTS: Recipes<{
   },
   'slow-disk': {
     draw: draw => ({ machine: draw.node().name, syncMs: draw.around(300), forMs: draw.around(8_000) }),
-    tell: ({ machine, syncMs, forMs }) =>
-      `the disk of ${machine} takes ${syncMs} ms for a sync, for ${seconds(forMs)}`,
+    tell: ({ machine, syncMs, forMs }) => `disk syncs on ${machine} take ${syncMs} ms for ${seconds(forMs)}`,
     begin: (strike, { machine, syncMs, forMs }) => harmDisk(strike, machine, forMs, { syncMs }),
   },
   'failing-disk': {
@@ -71,7 +70,7 @@ export const MACHINE_FAULTS: Recipes<{
   'bit-rot': {
     draw: draw => ({ machine: draw.node().name, file: draw.pick(['generation', 'state']) }),
     tell: ({ machine, file }) =>
-      `a bit turns in ${file === 'state' ? 'the state of the agent' : 'a stored generation'} on ${machine}`,
+      `a bit flips in ${file === 'state' ? 'the agent state' : 'a stored bundle'} on ${machine}`,
     begin({ cluster, once }, { machine, file }) {
       const place = file === 'state' ? '/state.' : '/generations/'
       if (cluster.machines.get(machine)?.files.rot(path => path.includes(place)) !== undefined) once()
@@ -80,7 +79,7 @@ export const MACHINE_FAULTS: Recipes<{
   drift: {
     draw: draw => ({ machine: draw.machine(), rate: draw.share(0.8, 1.2), forMs: draw.around(8_000) }),
     tell: ({ machine, rate, forMs }) =>
-      `the clock of ${machine} runs at ${percent(rate)} of its speed for ${seconds(forMs)}`,
+      `the clock of ${machine} runs at ${percent(rate)} speed for ${seconds(forMs)}`,
     begin({ cluster, lasts }, { machine, rate, forMs }) {
       const drifting = cluster.machines.get(machine)
       if (drifting === undefined) return

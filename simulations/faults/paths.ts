@@ -7,9 +7,9 @@ export type Stops = 'both' | 'in' | 'out'
 export const STOPS: readonly Stops[] = ['both', 'in', 'out']
 
 export const WAYS: Readonly<Record<Stops, string>> = {
-  both: 'nothing passes between',
-  in: 'nothing passes from outside between',
-  out: 'nothing passes to the outside between',
+  both: 'all traffic is blocked between',
+  in: 'inbound traffic is blocked between',
+  out: 'outbound traffic is blocked between',
 }
 
 /** Everything that machines say to one another. */
@@ -31,7 +31,7 @@ export const PATH_FAULTS: Recipes<{
   flap: {
     draw: draw => ({ machine: draw.machine(), times: 2 + draw.integer(8), everyMs: draw.around(800) }),
     tell: ({ machine, times, everyMs }) =>
-      `the network of ${machine} comes and goes ${times} times, once in ${seconds(everyMs)}`,
+      `the network of ${machine} flaps ${times} times, every ${seconds(everyMs)}`,
     begin({ cluster, lasts, later }, { machine, times, everyMs }) {
       const others = [...cluster.machines.keys()].filter(name => name !== machine)
       let mend = (): void => {}
@@ -45,7 +45,7 @@ export const PATH_FAULTS: Recipes<{
   'slow-path': {
     draw: draw => ({ machine: draw.machine(), latencyMs: draw.around(150), forMs: draw.around(8_000) }),
     tell: ({ machine, latencyMs, forMs }) =>
-      `whatever goes to or from ${machine} takes ${latencyMs} ms for ${seconds(forMs)}`,
+      `traffic to and from ${machine} has ${latencyMs} ms of latency for ${seconds(forMs)}`,
     begin: (strike, { machine, latencyMs, forMs }) =>
       worsen(strike, machine, forMs, { latencyMs, jitterMs: latencyMs / 2, loss: 0 }),
   },

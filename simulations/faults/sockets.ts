@@ -23,7 +23,7 @@ export const SOCKET_FAULTS: Recipes<{
   'cut-socket': {
     draw: draw => ({ machine: draw.node().name, at: draw.pick(LOST_AT) }),
     tell: ({ machine, at }) =>
-      `a ${at} is lost on ${machine}, with the connection between the agent and a process`,
+      `a connection between the agent and a process on ${machine} drops, and a ${at} message is lost`,
     begin(strike, { machine, at }) {
       let asked: unknown
       atMessage(strike, machine, ({ end, connection }, body) => {
@@ -36,7 +36,7 @@ export const SOCKET_FAULTS: Recipes<{
   'cut-connection': {
     draw: draw => ({ program: draw.process(), lagMs: draw.integer(2) * draw.integer(LAG_MS_MAX) }),
     tell: ({ program, lagMs }) =>
-      `the connection of ${program} breaks, and its agent hears of that ${lagMs} ms later`,
+      `the connection of ${program} drops, and its agent notices ${lagMs} ms later`,
     begin({ cluster, once }, { program, lagMs }) {
       const [node = ''] = program.split('/')
       if ((cluster.machines.get(node)?.sockets.cut(program, lagMs) ?? 0) > 0) once()
@@ -44,7 +44,7 @@ export const SOCKET_FAULTS: Recipes<{
   },
   parting: {
     draw: draw => ({ machine: draw.node().name, downMs: draw.around(1_000) }),
-    tell: ({ machine }) => `a process on ${machine} ends in good order just when it is told of a change`,
+    tell: ({ machine }) => `a process on ${machine} exits cleanly just as it receives a change`,
     begin(strike, { machine, downMs }) {
       const { world, processes } = strike.cluster
       atMessage(strike, machine, ({ client }, { event }) => {

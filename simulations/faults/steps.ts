@@ -2,11 +2,11 @@ import type { ReceiverMood } from '../cluster/simulated-receiver.ts'
 import { type Recipes, seconds } from './recipe.ts'
 
 const MOODS: Readonly<Record<ReceiverMood, string>> = {
-  takes: 'takes its time to say so',
-  refuses: 'refuses',
-  swallows: 'takes them without a word',
-  away: 'is not there',
-  fickle: 'errs now and then',
+  takes: 'responds slowly',
+  refuses: 'rejects notifications',
+  swallows: 'accepts notifications but never responds',
+  away: 'is unreachable',
+  fickle: 'fails intermittently',
 }
 /** More than an effect is tried, now and then. */
 const FAILURES_MAX = 16
@@ -27,7 +27,7 @@ export const STEP_FAULTS: Recipes<{
       slowMs: draw.integer(15_000),
       forMs: draw.around(20_000),
     }),
-    tell: ({ mood, forMs }) => `the receiver of alerts ${MOODS[mood]} for ${seconds(forMs)}`,
+    tell: ({ mood, forMs }) => `the alert receiver ${MOODS[mood]} for ${seconds(forMs)}`,
     begin({ cluster: { receiver }, lasts }, { mood, slowMs, forMs }) {
       if (receiver === undefined) return
       Object.assign(receiver, { mood, slowMs: mood === 'takes' ? slowMs : 0 })

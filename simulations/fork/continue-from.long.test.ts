@@ -58,7 +58,7 @@ test.serial(
     t.like(open, [{ id: job, state: 'succeeded', groups: [{ group: 'web', outcome: 'committed' }] }])
     t.true(records > before.records.length)
     const told = story().map(({ who, what }) => `${who} ${what}`)
-    t.true(told.some(line => /^central took the lead at (?!1-)\d+-/.test(line)))
+    t.true(told.some(line => /^central became the leader at (?!1-)\d+-/.test(line)))
     t.true(told.includes('web committed revision 2: staged by 3 of 3 nodes'))
     t.false(
       told.some(line => line.includes('committed revision 1')),
@@ -117,5 +117,5 @@ test.serial('the same journal, seed and faults give the same; another seed gives
 test.serial('there is nothing to go on from before a node has joined, or beyond the head', async t => {
   const { journal } = await past(EVENTUAL)
   await t.throwsAsync(originAt(journal, 2), { message: /no node had joined/ })
-  await t.throwsAsync(originAt(journal, 9_999), { message: /there is no record 9999/ })
+  await t.throwsAsync(originAt(journal, 9_999), { message: /cannot continue from record 9999/ })
 })

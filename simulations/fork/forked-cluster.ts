@@ -41,7 +41,7 @@ export function forkedCluster(state: KernelState): ForkedCluster {
     .filter(record => !isDone(record) && !actorState(record).includes('lifecycle.left'))
     .map(record => nodeOf(state, contextOf(record), actorState(record)))
   if (born === undefined || nodes.length === 0)
-    throw new KonorError('KONOR_CLI_USAGE', 'there is nothing to simulate: no node had joined by then')
+    throw new KonorError('KONOR_CLI_USAGE', 'nothing to simulate: no node had joined at that record')
   return {
     clusterId: contextOf(born).id,
     topology: { groups: groups.map(group => groupOf(state, group)), nodes },

@@ -30,7 +30,7 @@ export async function readFork(base: Journal, seq: number): Promise<JournalFork>
   if (seq > FORK_RECORDS_MAX)
     throw new KonorError(
       'KONOR_REPLAY_TOO_LONG',
-      `a simulation goes on from at most ${FORK_RECORDS_MAX} records, and ${seq} lie before that point`,
+      `a simulation can start from at most ${FORK_RECORDS_MAX} records, but the journal has ${seq} up to that point`,
       { details: { seq, recordsMax: FORK_RECORDS_MAX } },
     )
   const forked = new ForkedJournal(await ForkedDisk.at(base, seq))

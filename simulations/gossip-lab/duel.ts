@@ -64,7 +64,7 @@ export async function duel(
     say(`${options.members}: ${found.map(({ firstMs }) => (firstMs / 1_000).toFixed(1)).join(' s, ')} s`)
   }
   for (const { by, of } of ours.sightings.falseDeaths)
-    say(`${by} called ${of} dead, which had stood still for ${ours.longestStallMs(of)} ms at most`)
+    say(`${by} declared ${of} dead, whose longest stall was ${ours.longestStallMs(of)} ms`)
   const minutes = (performance.now() - beganMs) / 60_000
   const [our, their] = packs.map((pack, index): DuelSide => {
     const { falseDeaths } = pack.sightings
@@ -77,7 +77,7 @@ export async function duel(
       minutes,
     }
   })
-  if (our === undefined) throw new Error('A duel has one side at least.')
+  if (our === undefined) throw new Error('A comparison needs at least one side.')
   return { ours: our, serf: their }
 }
 

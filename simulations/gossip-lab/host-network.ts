@@ -32,7 +32,7 @@ export async function findHostNetworks(): Promise<HostNetworks> {
     await trial.loseEverywhere(0.5)
     return { create }
   } catch (error) {
-    return { missing: `Hosts cannot be connected here (bridge, veth, iptables): ${String(error)}` }
+    return { missing: `Cannot connect the hosts (requires bridge, veth and iptables): ${String(error)}` }
   } finally {
     for (const undo of undos.toReversed()) await undo()
   }
@@ -109,7 +109,8 @@ export class HostNetwork {
 
   #host(index: number): TestHost {
     const host = this.hosts[index]
-    if (host === undefined) throw new Error(`The network has ${this.hosts.length} hosts, and no ${index}.`)
+    if (host === undefined)
+      throw new Error(`Host ${index} does not exist: the network has ${this.hosts.length} hosts.`)
     return host
   }
 }

@@ -53,5 +53,5 @@ async function until(pack: Pack, what: string, holds: () => boolean, timeoutMs =
     onTimeout: () => pack.describe(),
   })
   if (pack.crashes.length > 0)
-    throw new Error(`It ended although nobody struck it: ${pack.crashes.join('\n')}`)
+    throw new Error(`A member exited without being killed: ${pack.crashes.join('\n')}`)
 }

@@ -29,7 +29,7 @@ export async function findNamespaces(): Promise<Namespaces> {
     await run('ip', ['netns', 'add', trial])
     await run('ip', ['netns', 'del', trial])
   } catch (error) {
-    return { missing: `Network namespaces cannot be made here (Linux and root): ${String(error)}` }
+    return { missing: `Cannot create network namespaces (requires Linux and root): ${String(error)}` }
   }
   await sweepStale()
   return { make: makeNamespace }

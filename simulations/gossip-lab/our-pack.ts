@@ -176,7 +176,7 @@ export class OurPack implements Pack {
 
   #seat(member: string): Seat {
     const seat = this.#seats.get(member)
-    if (seat === undefined) throw new Error(`There is no member ${member}: ${this.members.join(' ')}`)
+    if (seat === undefined) throw new Error(`Member ${member} not found among ${this.members.join(' ')}`)
     return seat
   }
 }

@@ -102,7 +102,7 @@ export class SerfPack implements Pack {
 
   #seat(member: string): Seat {
     const seat = this.#seats.get(member)
-    if (seat === undefined) throw new Error(`There is no serf agent ${member}.`)
+    if (seat === undefined) throw new Error(`Serf agent ${member} not found.`)
     return seat
   }
 }

@@ -17,7 +17,7 @@ export interface Usage {
 export async function readUsage(pack: Pack): Promise<Usage> {
   const pids = [...pack.pids]
   const cpuMs = await processorMs(...pids)
-  if (Number.isNaN(cpuMs)) throw new Error('a process of the pack has ended')
+  if (Number.isNaN(cpuMs)) throw new Error('a member process has exited')
   const [first = 0] = pids
   return {
     atMs: nowMs(),

@@ -20,7 +20,7 @@ const PROTOCOLS: readonly Protocol[] = [PEER, ...MODES, ours('safe'), ours('fast
 /** The same experiment gives the same result wherever it runs. */
 export function runExperiment(experiment: Experiment): ExperimentResult {
   const protocol = PROTOCOLS.find(({ name }) => name === experiment.protocol)
-  if (protocol === undefined) throw new RangeError(`There is no protocol ${experiment.protocol}`)
+  if (protocol === undefined) throw new RangeError(`Unknown protocol ${experiment.protocol}`)
   const { seed } = experiment
   switch (experiment.kind) {
     case 'detection':

@@ -176,7 +176,7 @@ export class World<M> {
 
   #at(number: number): Process<M> {
     const process = this.#processes[number]
-    if (process === undefined) throw new RangeError(`There is no process ${number}`)
+    if (process === undefined) throw new RangeError(`Process ${number} does not exist`)
     return process
   }
 }

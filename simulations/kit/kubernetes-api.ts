@@ -26,7 +26,7 @@ export interface KubernetesApi {
 export function missingForKubernetes(): string | undefined {
   const missing = PROGRAMS.filter(name => findProgram(name) === undefined)
   if (missing.length === 0) return undefined
-  return `The tests with Kubernetes need ${missing.join(', ')} on the PATH: docs/CONTRIBUTING.md says how to get them.`
+  return `The tests with Kubernetes need ${missing.join(', ')} on the PATH: docs/CONTRIBUTING.md explains how to install them.`
 }
 
 /**

@@ -21,8 +21,8 @@ const PROGRAMS = {
   },
   etcd: { debianPackage: 'etcd-server', elsewhere: 'https://etcd.io/docs/latest/install' },
   'git-lfs': { debianPackage: 'git-lfs', elsewhere: 'https://git-lfs.com' },
-  ip: { debianPackage: 'iproute2', elsewhere: 'your distribution; it exists on Linux alone' },
-  iptables: { debianPackage: 'iptables', elsewhere: 'your distribution; it exists on Linux alone' },
+  ip: { debianPackage: 'iproute2', elsewhere: 'your distribution; it exists only on Linux' },
+  iptables: { debianPackage: 'iptables', elsewhere: 'your distribution; it exists only on Linux' },
   'nats-server': {
     goPackage: 'github.com/nats-io/nats-server/v2@v2.15.3',
     elsewhere: 'https://docs.nats.io/running-a-nats-service',
@@ -134,7 +134,7 @@ function goBinDirectory(): string {
 
 function installWithGo(goPackage: string): Promise<string | undefined> {
   const go = findProgram('go', `${process.env['PATH'] ?? ''}${delimiter}/usr/local/go/bin`)
-  if (go === undefined) return Promise.resolve('there is no Go on this machine')
+  if (go === undefined) return Promise.resolve('Go is not installed')
   return installLocked('konor-go.lock', [go, 'install', goPackage])
 }
 

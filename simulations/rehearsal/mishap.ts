@@ -68,15 +68,15 @@ export function describeMishap(mishap: Mishap): string {
     case 'node-lost':
       return `${mishap.node} loses power for ${seconds}`
     case 'agent-restart':
-      return `the agent of ${mishap.node} crashes and is back in ${seconds}`
+      return `the agent of ${mishap.node} crashes and restarts after ${seconds}`
     case 'process-crash':
-      return `the processes of ${mishap.node} crash and are back in ${seconds}`
+      return `the processes of ${mishap.node} crash and restart after ${seconds}`
     case 'slow-node':
       return `${mishap.node} is ${mishap.times} times slower for ${seconds}`
     case 'partition':
       return `${namesOf(mishap.nodes)} cannot reach central for ${seconds}`
     case 'central-crash':
-      return `central crashes and is back in ${seconds}`
+      return `central crashes and restarts after ${seconds}`
   }
 }
 

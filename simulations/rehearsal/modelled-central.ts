@@ -107,7 +107,7 @@ export class ModelledCentral {
       timeline,
       epoch: isFirst ? epoch : epoch + 1,
       holdDeadlinesMs: boundMs,
-      onDeposed: cause => logger.error({ err: cause }, 'cannot lead any more'),
+      onDeposed: cause => logger.error({ err: cause }, 'lost leadership'),
     })
     this.leader = leader
     const executors = { ...pureSteps, calendar: OPEN, check: PASSED }

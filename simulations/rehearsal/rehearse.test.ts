@@ -78,8 +78,8 @@ test('a calendar is open, waves reach the nodes with their labels, and somebody 
   const [outcome] = await play({ uses: 'constrained', options })
   t.like(outcome, { end: 'committed', reason: null })
   const told = (what: string) => outcome?.story.findIndex(line => line.includes(what)) ?? -1
-  t.true(told('runs revision 2 of web: 1 of 9 do') < told('promotes web'))
-  t.true(told('promotes web') < told('runs revision 2 of web: 9 of 9 do'))
+  t.true(told('runs revision 2 of web (1 of 9 nodes)') < told('promotes web'))
+  t.true(told('promotes web') < told('runs revision 2 of web (9 of 9 nodes)'))
 })
 
 test('an eventual group commits without the nodes that are offline', async t => {
@@ -153,7 +153,7 @@ test('a program that is gone holds up a rollout that needs it until that pauses,
     node.name === 'n3' ? { ...node, groups: { web: 0 }, missingIn: ['web'] } : node,
   )
   const [outcome] = await play({ uses: 'eventual' }, { topology: { ...whole, nodes } })
-  t.like(outcome, { end: 'paused', because: 'a program is gone on n3' })
+  t.like(outcome, { end: 'paused', because: 'a process is missing on n3' })
 })
 
 test('a central that is back lets no deadline pass before the bound of its gossip', async t => {
@@ -171,7 +171,7 @@ test('a killed agent is offline as soon as gossip would know it', async t => {
   const offlineAfterS = async (gossip: PresetName): Promise<number> => {
     const strikes = [strike('agent-restart', 'n2', 0, 600_000)]
     const [outcome] = await play({ uses: 'strong' }, { topology: { ...whole, gossip }, strikes })
-    return Number.parseFloat(outcome?.story.find(line => line.includes('counts n2 as offline')) ?? '')
+    return Number.parseFloat(outcome?.story.find(line => line.includes('marks n2 as offline')) ?? '')
   }
   t.true((await offlineAfterS('fast')) < 6)
   t.true((await offlineAfterS('wan')) > 30)
@@ -204,14 +204,14 @@ test('an own machine is played as it is written', async t => {
   const topology = { ...topologyOf({ uses: 'machine' }), policies }
   const [outcome] = await play({ uses: 'eventual' }, { topology })
   t.is(outcome?.end, 'committed')
-  t.true(outcome?.story.some(line => line.includes('roll out revision 2 of web by careful')))
+  t.true(outcome?.story.some(line => line.includes('roll out revision 2 of web with policy careful')))
 })
 
 test('of many nodes every one is played', async t => {
   const nodes = process.env['KONOR_TEST'] === 'full' ? 10_000 : 200
   const [outcome] = await play({ uses: 'eventual', nodes })
   t.is(outcome?.end, 'committed')
-  t.true(outcome?.story.some(line => line.includes(`runs revision 2 of web: ${nodes} of ${nodes} do`)))
+  t.true(outcome?.story.some(line => line.includes(`runs revision 2 of web (${nodes} of ${nodes} nodes)`)))
 })
 
 test('a change that is refused fails with the words of the refusal', async t => {

@@ -111,7 +111,7 @@ class Rehearsal {
     const { verdict } = this.#watch
     if (verdict !== undefined)
       return this.#outcome(verdict.end, verdict.reason, verdict.because, verdict.atMs)
-    return this.#outcome('failed', 'it did not end in time', this.#waitsFor(), endMs)
+    return this.#outcome('failed', 'it did not finish in time', this.#waitsFor(), endMs)
   }
 
   /** Answers why it was refused. */
@@ -125,7 +125,7 @@ class Rehearsal {
       () => undefined,
       (error: unknown) => (error instanceof Error ? error.message : String(error)),
     )
-    return this.#during(answer ?? Promise.resolve('central does not lead'))
+    return this.#during(answer ?? Promise.resolve('central is not the leader'))
   }
 
   async #startCentral(disk: ForkedDisk): Promise<void> {
@@ -189,7 +189,7 @@ class Rehearsal {
     const members = this.#membersOf(group)
     // First, half and all tell the way; a line of each would hide it.
     if (ran > before && (ran === 1 || ran === Math.ceil(members / 2) || ran === members))
-      this.#world.tell(node, `runs revision ${revision} of ${group}: ${ran} of ${members} do`)
+      this.#world.tell(node, `runs revision ${revision} of ${group} (${ran} of ${members} nodes)`)
   }
 
   #membersOf(group: string): number {
@@ -302,7 +302,7 @@ class Rehearsal {
 
   #waitsFor(): string | null {
     const { view } = this.#central?.leader ?? {}
-    if (view === undefined) return 'central is away'
+    if (view === undefined) return 'central is unreachable'
     const waiting = this.#base.topology.groups.flatMap(({ name }) => laggards(view, name, undefined) ?? [])
     return waiting[0] ?? null
   }
@@ -347,17 +347,17 @@ type Data = Readonly<Record<string, CborValue>>
 
 const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'rollout.started': ({ group, revision, policy }) =>
-    `begins to roll out revision ${text(revision)} of ${text(group)} by ${text(policy)}`,
+    `starts to roll out revision ${text(revision)} of ${text(group)} with policy ${text(policy)}`,
   'rollout.wave': ({ group, wave, of }) =>
     `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.undone': ({ group, revision, reason }) =>
-    `takes revision ${text(revision)} of ${text(group)} back: ${text(reason)}`,
+    `rolls back revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
   'group.committed': ({ group, revision }) => `commits revision ${text(revision)} of ${text(group)}`,
   'subscription.rejected': ({ group, node, revision, reason }) =>
-    `hears that ${text(node)} rejects revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
-  'node.liveness': ({ node, liveness }) => `counts ${text(node)} as ${text(liveness)}`,
-  'job.ended': ({ state }) => `the change has ${text(state)}`,
+    `records that ${text(node)} rejected revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
+  'node.liveness': ({ node, liveness }) => `marks ${text(node)} as ${text(liveness)}`,
+  'job.ended': ({ state }) => `ends the job as ${text(state)}`,
 }
 
 /** What a person is told of an event of the journal; undefined for what they need not hear. */

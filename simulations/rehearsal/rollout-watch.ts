@@ -155,9 +155,9 @@ export function laggards(view: StateView, group: string, revision: number | unde
   const restarted = subscriptions.filter(({ owes }) => owes === 'uptime').map(({ node }) => node)
   if (restarted.length > 0) return `a process did not stay up for the bake on ${namesOf(restarted)}`
   const missing = subscriptions.filter(({ programs }) => programs === 'missing').map(({ node }) => node)
-  if (missing.length > 0) return `a program is gone on ${namesOf(missing)}`
+  if (missing.length > 0) return `a process is missing on ${namesOf(missing)}`
   const slow = behind.map(({ node }) => node)
-  return slow.length === 0 ? null : `${namesOf(slow)} did not get there`
+  return slow.length === 0 ? null : `${namesOf(slow)} did not finish in time`
 }
 
 const DONE = new Set(['staged', 'applied'])

@@ -43,7 +43,7 @@ export async function awaitCalm(
   }
   return reasons.map(what => ({
     promise: 5,
-    what: `${what}: nothing moved for ${patienceMs / 1_000} s of calm`,
+    what: `${what}: no progress for ${patienceMs / 1_000} s after all faults ended`,
   }))
 }
 
@@ -53,7 +53,7 @@ function endedJobs({ central }: Cluster): number {
 
 function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
   const { control } = cluster.central
-  if (control === undefined) return [`no central leads (${String(cluster.central.failure)})`]
+  if (control === undefined) return [`no central is the leader (${String(cluster.central.failure)})`]
   const moving = control
     .jobs(PAGE)
     .items.filter(({ state }) => !ENDED.has(state))
@@ -77,7 +77,7 @@ function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
 /** What is owed to somebody outside is done, or given up, in bounded time. */
 function owedEffects({ central }: Cluster): string[] {
   const effects = central.composed?.leader.view.effects() ?? new Map<string, object>()
-  return [...effects.keys()].map(key => `effect ${key} is still owed`)
+  return [...effects.keys()].map(key => `effect ${key} is still pending`)
 }
 
 /** Agents that gave up though they could have asked again: central only could not grant it at that moment. */
@@ -86,7 +86,7 @@ function hastyAgents({ agents }: Cluster): string[] {
     if (!isKonorError(failure, 'KONOR_AGENT_BAD_TOKEN')) return []
     const code = String(failure.details['code'])
     const mayWork = errors[code as keyof typeof errors]?.retryable === true
-    return mayWork ? [`the agent of ${name} gave up for ${code}`] : []
+    return mayWork ? [`the agent of ${name} exited with ${code}`] : []
   })
 }
 
@@ -101,7 +101,7 @@ function unsettledNode(
   // One that gave up has said why; a lost one must be known as such.
   if (agent?.failure !== undefined) return []
   if (lost.has(node.node) && !hasHeir(cluster, node.node))
-    return GONE.has(node.liveness) ? [] : [`${at} is gone and still ${node.liveness}`]
+    return GONE.has(node.liveness) ? [] : [`${at} is down but still marked ${node.liveness}`]
   if (node.liveness !== 'alive') return [`${at} is ${node.liveness}`]
   if (group.committed === null || group.candidate !== undefined) return []
   const { revision, digest } = group.committed
@@ -110,11 +110,11 @@ function unsettledNode(
   const served = agent?.running?.link === 'up' ? agent.running.groups.state(group.name) : undefined
   if (served !== undefined && served.stale === isThere)
     return [
-      `${at} calls revision ${served.revision} ${isThere ? 'stale' : 'fresh'}, and ${revision} is committed`,
+      `${at} reports revision ${served.revision} as ${isThere ? 'stale' : 'fresh'}, but ${revision} is committed`,
     ]
   return isThere || hasReason
     ? []
-    : [`${at} runs ${node.active}, not the committed ${revision}, and does not say why`]
+    : [`${at} runs ${node.active} instead of the committed ${revision} and reports no reason`]
 }
 
 /** After a node was removed, another machine may have joined under its name. */
@@ -136,9 +136,9 @@ function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: 
     if (served.activation === read.activation)
       return served.stale === read.stale
         ? []
-        : [`${name} calls ${group} ${read.stale ? 'stale' : 'fresh'}, and its agent does not`]
+        : [`${name} reports ${group} as ${read.stale ? 'stale' : 'fresh'}, but its agent does not`]
     return [
-      `${name} reads activation ${read.activation} of ${group}, and its agent serves ${served.activation}`,
+      `${name} reads activation ${read.activation} of ${group}, but its agent serves ${served.activation}`,
     ]
   })
 }
@@ -161,15 +161,13 @@ export function disagreements(
     const held = new Map([...observer.member.records()].map(record => [record.id, record]))
     const missed = present
       .filter(({ id }) => held.get(id)?.status !== 'alive')
-      .map(
-        ({ id, machine }) => `${observer.machine} holds ${machine} for ${held.get(id)?.status ?? 'nobody'}`,
-      )
+      .map(({ id, machine }) => `${observer.machine} sees ${machine} as ${held.get(id)?.status ?? 'unknown'}`)
     const stale = present
       .filter(({ id, member }) => held.get(id)?.status === 'alive' && !isAsItSays(held.get(id), member.self))
-      .map(({ machine }) => `${observer.machine} knows ${machine} as it was before`)
+      .map(({ machine }) => `${observer.machine} has an outdated record of ${machine}`)
     const ghosts = [...held.values()]
       .filter(({ id, status }) => !ids.has(id) && (status === 'alive' || status === 'suspect'))
-      .map(({ id, status }) => `${observer.machine} holds ${nameOf(id)}, which is gone, for ${status}`)
+      .map(({ id, status }) => `${observer.machine} sees ${nameOf(id)} as ${status}, but it is gone`)
     return [...missed, ...stale, ...ghosts]
   })
 }

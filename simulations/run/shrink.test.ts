@@ -33,7 +33,7 @@ test('shrinking finds the few things that break a promise together, and runs wit
   t.false(isCut)
   // Nothing else matters to what was planted.
   t.like(simpler, { nodes: 1, groups: 1, processes: 0 })
-  t.deepEqual([...phases], ['kinds', 'the tail', 'faults', 'deeds', 'nodes and options'])
+  t.deepEqual([...phases], ['kinds', 'the tail', 'faults', 'operations', 'nodes and options'])
 })
 
 test('shrinking ends when its time is over, with the best so far', async t => {

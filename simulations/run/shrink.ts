@@ -17,7 +17,7 @@ export interface Shrunk {
 }
 
 /** What is being left out just now. */
-export type ShrinkPhase = 'kinds' | 'the tail' | 'faults' | 'deeds' | 'nodes and options'
+export type ShrinkPhase = 'kinds' | 'the tail' | 'faults' | 'operations' | 'nodes and options'
 
 export interface ShrinkOptions {
   /** Told of each run, with how many faults and deeds it tries. */
@@ -83,13 +83,14 @@ class Shrinker {
   }
 
   async minimise(which: 'faults' | 'deeds'): Promise<void> {
+    const phase = which === 'deeds' ? 'operations' : which
     for (let parts = 2; this.best[which].length > 0;) {
       const left: readonly Planned[] = this.best[which]
       const others: readonly Planned[] = this.best[which === 'faults' ? 'deeds' : 'faults']
       const size = Math.ceil(left.length / parts)
       let isFound = false
       for (let at = 0; at < left.length && !isFound; at += size)
-        isFound = await this.#keeps(which, [...others, ...left.slice(0, at), ...left.slice(at + size)])
+        isFound = await this.#keeps(phase, [...others, ...left.slice(0, at), ...left.slice(at + size)])
       if (isFound) parts = Math.max(2, parts - 1)
       else if (size === 1) return
       else parts = Math.min(left.length, parts * 2)

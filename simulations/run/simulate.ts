@@ -131,9 +131,7 @@ class Simulation {
       return (await this.#begin()) ?? (await this.#weather())
     } catch (thrown) {
       if (thrown instanceof NeverRests) return [{ promise: 12, what: thrown.message }]
-      return [
-        { promise: 0, what: `nobody caught ${thrown instanceof Error ? thrown.stack : String(thrown)}` },
-      ]
+      return [{ promise: 0, what: `uncaught ${thrown instanceof Error ? thrown.stack : String(thrown)}` }]
     }
   }
 
@@ -143,7 +141,7 @@ class Simulation {
       const { length } = this.#cluster.central.store.disk.records
       const at = `at ${(this.#world.nowMs / 1_000).toFixed(3)} s`
       if (length - before > RECORDS_PER_SECOND_MAX)
-        throw new NeverRests(`${length - before} records within a second ${at}: something answers itself`)
+        throw new NeverRests(`${length - before} records within a second ${at}: possible feedback loop`)
       this.#watchGrowth(length)
     })
   }
@@ -155,7 +153,7 @@ class Simulation {
     const beginning = starting.then(() => (begun = true))
     beginning.catch(() => this.#world.stop())
     if (await this.#world.run(BEGIN_MS_MAX, () => begun)) return undefined
-    return [{ promise: 1, what: `the cluster does not begin: ${String(await settledOrNot(beginning))}` }]
+    return [{ promise: 1, what: `the cluster did not start: ${String(await settledOrNot(beginning))}` }]
   }
 
   async #weather(): Promise<Violation[]> {
@@ -168,7 +166,7 @@ class Simulation {
     this.#lookAtStatesLater()
     await this.#world.run(stormMs)
     if (this.#plan.finale === 'one-more-change')
-      this.#world.tell('world', 'all faults ended, and everybody was started again', 'turn')
+      this.#world.tell('world', 'all faults ended, and all stopped components restarted', 'turn')
     this.#admins.stop()
     this.#injector.heal()
     const lost = new Set(this.#plan.lost)
@@ -178,7 +176,7 @@ class Simulation {
     for (const machine of lost) this.#cluster.losePower(machine)
     const unanswered = this.#admins.underWay
     if (unanswered > 0)
-      return [{ promise: 1, what: `${unanswered} admins never got an answer` }, ...this.#judge()]
+      return [{ promise: 1, what: `${unanswered} admins never got a response` }, ...this.#judge()]
     const stuck = await this.#calm(lost)
     return [...stuck, ...this.#judge()]
   }
@@ -191,7 +189,7 @@ class Simulation {
     if (lost.size > 0 || this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
-    this.#world.tell('world', 'one more change, everywhere', 'turn')
+    this.#world.tell('world', 'final change to every group', 'turn')
     const paths = new Set(this.#cluster.topology.groups.flatMap(({ sets }) => sets))
     for (const path of paths) {
       const change = { path, set: { left: 'last', right: 'last', behave: 'accept' }, remove: [] }
@@ -260,7 +258,7 @@ class Simulation {
   async #ask(what: string, work: (control: Control) => Promise<unknown>): Promise<void> {
     await this.#cluster
       .insist(work)
-      .catch((error: unknown) => this.#world.tell('admin', `${what} was refused: ${String(error)}`))
+      .catch((error: unknown) => this.#world.tell('admin', `${what} was rejected: ${String(error)}`))
   }
 
   async #untilAnswered(pending: Promise<void>): Promise<void> {
@@ -295,7 +293,7 @@ class Simulation {
       states: this.#states,
       foldsFrom: origin?.fork.checkpoints.at(-1),
     })
-    const strange = answers.filter(({ refusal }) => refusal?.startsWith('not an error') === true)
+    const strange = answers.filter(({ refusal }) => refusal?.startsWith('an unexpected exception') === true)
     return [
       ...strange.map(({ deed, refusal }) => ({ promise: 1, what: `${deed.id} was ${refusal ?? ''}` })),
       ...this.#seen,
@@ -306,5 +304,5 @@ class Simulation {
 
 /** The value or the reason of a promise that is settled by now; undefined while it is not. */
 function settledOrNot(pending: Promise<unknown>): Promise<unknown> {
-  return Promise.race([pending.catch((error: unknown) => error), Promise.resolve('it takes too long')])
+  return Promise.race([pending.catch((error: unknown) => error), Promise.resolve('timed out')])
 }

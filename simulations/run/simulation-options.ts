@@ -131,8 +131,19 @@ function mostlySmall(options: SimulationOptions, random: SeededRandom): Simulati
 export function describeOptions(options: SimulationOptions): string {
   return Object.entries(options)
     .filter(([name]) => name !== 'seed' && name !== 'only')
+    .map(([name, value]) => [SHOWN_NAMES.get(name) ?? name, value] as const)
     .map(([name, value]) => `${name}=${Array.isArray(value) ? value.join('+') || 'none' : String(value)}`)
     .join(' ')
+}
+
+/** Options that `--set` and the output call by another name than JSON does. `--set` accepts both. */
+const SHOWN_NAMES: ReadonlyMap<string, string> = new Map([
+  ['deeds', 'operations'],
+  ['deedCount', 'operationCount'],
+])
+
+function fieldOf(name: string): string {
+  return [...SHOWN_NAMES].find(([, shown]) => shown === name)?.[0] ?? name
 }
 
 /** The smallest and the largest that each number may be given as: far beyond what anybody can wait for. */
@@ -154,7 +165,7 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
 
 /** Which numbers an option may be given; undefined when it is none that is a number. */
 export function rangeOf(name: string): { readonly least: number; readonly most: number } | undefined {
-  const range = Object.hasOwn(COUNTS, name) ? COUNTS[name] : undefined
+  const range = Object.hasOwn(COUNTS, fieldOf(name)) ? COUNTS[fieldOf(name)] : undefined
   return range && { least: range[0], most: range[1] }
 }
 
@@ -169,7 +180,8 @@ const FORMER: ReadonlySet<string> = new Set(
 
 /** Reads one `NAME=VALUE` as `describeOptions` writes it; undefined when it says nothing that can be set. */
 export function readOption(text: string): Partial<SimulationOptions> | undefined {
-  const [name = '', value = ''] = text.split('=')
+  const [typed = '', value = ''] = text.split('=')
+  const name = fieldOf(typed)
   if (FORMER.has(name)) return {}
   const range = rangeOf(name)
   if (range !== undefined) {

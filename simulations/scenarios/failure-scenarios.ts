@@ -4,10 +4,10 @@ import { change, deed, EVENTUAL, fault, type Scenario, STRONG, webCluster } from
 export const FAILURE_SCENARIOS: readonly Scenario[] = [
   {
     name: 'central-crashes-mid-rollout',
-    shows: 'the next life of central finishes what the one before it began',
+    shows: 'a restarted central finishes the rollout that its crash interrupted',
     about:
-      'Central dies between two nodes that stage a change. What it decided is in its journal: when it is back, under a new ' +
-      'epoch, it asks the agents how far they are and goes on from there. Nobody does anything twice.',
+      'Central crashes while nodes are staging a change. Its decisions are in the journal. It restarts with a new ' +
+      'epoch, gets the progress from the agents and resumes the rollout. No step runs twice.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'slow-disk', machine: 'n3', syncMs: 900, forMs: 20_000 }),
@@ -18,10 +18,10 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'answer-is-lost',
-    shows: 'an admin who got no answer asks again, and the change happens once',
+    shows: 'an admin retries a request after a lost response, and the change is applied once',
     about:
-      'Central dies after the change is durable and before it can say so. The same request is sent again under the same ' +
-      'idempotency key, and is answered with the job that it had become.',
+      'Central crashes after the change is durable but before it responds. The admin retries with the same ' +
+      'idempotency key, and central returns the existing job.',
     topology: webCluster(3, EVENTUAL),
     events: [
       fault(1, { kind: 'crash-at', program: 'central', point: 'engine.before-reply', downMs: 3_000 }),
@@ -31,10 +31,10 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'central-is-away',
-    shows: 'processes read their configuration while central is down, and are told that it may be stale',
+    shows: 'processes can read their configuration while central is down, and it is marked as stale',
     about:
-      'Central has no power for a while, and an agent is started again in the meantime. It serves the last revision that ' +
-      'was applied, from its own disk; its process starts with it. When central is back, nothing has to be done.',
+      'Central loses power, and an agent restarts during the outage. The agent serves the last applied revision ' +
+      'from its disk, and its process starts with that revision. No manual step is needed when central returns.',
     topology: webCluster(3, EVENTUAL),
     events: [
       change(2, 'alice', 1),
@@ -46,10 +46,10 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'node-dies-while-staging',
-    shows: '`strong` waits for a node that is gone, and gives up after its stage timeout',
+    shows: '`strong` waits for an offline node and rolls back after its stage timeout',
     about:
-      'n3 loses power before it has staged the change, and does not come back in time. Nothing was activated anywhere, so ' +
-      'giving up costs nothing. When n3 returns it gets what the group has committed.',
+      'n3 loses power before it stages the change and does not return in time. No node has activated the change, so ' +
+      'the rollback affects no process. When n3 returns, it gets the committed revision.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'slow-disk', machine: 'n3', syncMs: 900, forMs: 4_000 }),
@@ -60,20 +60,20 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'offline-node-returns',
-    shows: 'under `eventual` the others go on without a node that is offline, and it catches up',
+    shows: '`eventual` commits without an offline node, and the node catches up later',
     about:
-      'n3 has no power. Gossip suspects it, calls it dead, and central counts it as offline. The change is ' +
-      'committed by the two that live; when n3 is back, its agent asks and is given the committed revision.',
+      'n3 loses power. Gossip suspects it and then declares it dead, and central marks it offline. The two live ' +
+      'nodes are enough to commit the change. When n3 returns, it gets the committed revision.',
     topology: webCluster(3, EVENTUAL),
     events: [fault(1, { kind: 'power', machine: 'n3', downMs: 20_000 }), change(14, 'alice', 1)],
     lastsS: 28,
   },
   {
     name: 'partition-heals',
-    shows: 'a majority commits beside a partition, and the other side follows when it heals',
+    shows: 'a majority commits during a partition, and the other nodes catch up when it heals',
     about:
-      'Two of five nodes are cut off from everybody. A change is committed by the three that central reaches. The two ' +
-      'serve what they had, and follow as soon as the network is whole again.',
+      'Two of five nodes are partitioned from the rest. The three nodes that central can reach commit a change. The other two ' +
+      'serve their previous revision and catch up when the partition heals.',
     topology: webCluster(5, EVENTUAL),
     events: [
       fault(2, { kind: 'partition', machines: ['n4', 'n5'], stops: 'both', forMs: 20_000 }),
@@ -83,20 +83,21 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'paused-agent-wakes',
-    shows: 'an agent that stood still is called dead, and refutes it when it wakes up',
+    shows: 'a suspended agent is declared dead and refutes that when it resumes',
     about:
-      'The agent of n2 stands still for longer than gossip waits, as in a stopped virtual machine. It is counted as offline, ' +
-      'and misses a change. When it goes on it says so, under a higher incarnation, and catches up. Its process never noticed.',
+      'The agent of n2 is suspended for longer than the gossip timeout, as in a paused VM. Central marks it offline, ' +
+      'and it misses a change. When it resumes, it refutes its death with a higher incarnation and catches up. Its process keeps running throughout.',
     topology: webCluster(4, EVENTUAL),
     events: [fault(2, { kind: 'pause', program: 'n2/agent', forMs: 20_000 }), change(14, 'alice', 1)],
     lastsS: 30,
   },
   {
     name: 'full-disk',
-    shows: 'a node whose disk is full says so and keeps what it has; it goes on when there is room',
+    shows:
+      'a node with a full disk reports it, serves its current revision and catches up when space is free',
     about:
-      'The disk of n1 is full when a change comes. The agent cannot store it and tries again; its process reads the ' +
-      'old value all the while. The policy `eventual` commits without it.',
+      'The disk of n1 is full when a change arrives. The agent cannot store the change and retries. Meanwhile its process reads the ' +
+      'old value. The `eventual` policy commits without n1.',
     topology: webCluster(3, EVENTUAL),
     events: [
       change(2, 'alice', 1),
@@ -107,19 +108,19 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'journal-is-full',
-    shows: 'with a full journal nothing is accepted, and nothing that was accepted is lost',
+    shows: 'a full journal rejects new changes and loses no accepted change',
     about:
-      'Without room for a record central accepts nothing: the admin is refused, and asks again until there is room.',
+      "The journal's disk is full, so central rejects the change. The admin retries until space is free.",
     topology: webCluster(3, EVENTUAL),
     events: [fault(2, { kind: 'journal-full', forMs: 6_000 }), change(3, 'alice', 1)],
     lastsS: 14,
   },
   {
     name: 'rotten-generation',
-    shows: 'a stored generation that rots is found by its checksum, and never served',
+    shows: 'a checksum detects a corrupt stored bundle, and the agent never serves it',
     about:
-      'A bit turns in the one generation that n2 has stored. Nobody notices, until the machine starts again and its agent ' +
-      'reads the file: the checksum is wrong. It serves nothing rather than that, fetches it afresh, and then serves again.',
+      'A bit flips in the only bundle that n2 has stored. After a reboot, the agent ' +
+      'reads the file and finds a checksum mismatch. It serves nothing until it has fetched the bundle again.',
     topology: webCluster(3, EVENTUAL),
     events: [
       fault(1, { kind: 'bit-rot', machine: 'n2', file: 'generation' }),
@@ -131,12 +132,12 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   {
     name: 'restore-from-backup',
     shows:
-      'a restored backup begins a new timeline: what came after it is gone, and a rollout brings the nodes back to it',
+      'restoring a backup starts a new timeline: later changes are lost, and a rollout returns the nodes to the restored state',
     about:
-      'The backup was made before the second change, and before n4 joined. Central takes over with it, under a new timeline. ' +
-      'The nodes hold a revision that it knows nothing of: central adopts it under a number above theirs, and the policy rolls out ' +
-      'what the backup had. n4 is a stranger now: it goes on with what it has, and needs a new token. The lost ' +
-      'change is made again.',
+      'The backup predates the second change and the joining of n4. Central takes over from the backup with a new timeline. ' +
+      'The nodes run a revision that central does not know. Central adopts it under a higher revision number, and the policy rolls out ' +
+      'the content of the backup. Central no longer knows n4, so n4 serves its current revision and needs a new token. The admin then applies the lost ' +
+      'change again.',
     topology: webCluster(3, EVENTUAL),
     events: [
       change(2, 'alice', 1),
@@ -149,10 +150,10 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'rotate-gossip-key',
-    shows: 'the key of gossip is changed under all members, also one that was away',
+    shows: 'a gossip key rotation reaches all members, including one that was offline',
     about:
-      'All members take up the new key beside the old one, then use it, then forget the old one. n3 has no power in the ' +
-      'middle of it; it finds its way back by its link to central, and is alive to all others in the end.',
+      'All members install the new key, switch to it and then remove the old key. n3 loses power during the ' +
+      'rotation. It gets the new key through its link to central, and all members see it as alive again.',
     topology: webCluster(4, EVENTUAL),
     events: [
       fault(2, { kind: 'power', machine: 'n3', downMs: 20_000 }),

@@ -4,10 +4,10 @@ import { change, deed, EVENTUAL, fault, type Scenario, STRONG, webCluster } from
 export const PEOPLE_SCENARIOS: readonly Scenario[] = [
   {
     name: 'two-admins-race',
-    shows: 'of two admins who change what they have read, one wins and the other is told',
+    shows: 'of two concurrent conditional writes, one succeeds and the other gets a conflict',
     about:
-      'Both read the same version of one key and write their own value upon it. The log decides: the second one is refused ' +
-      'with what moved. Then both change one path without a condition: both are accepted, one after the other.',
+      'Two admins read the same version of a key and write to it on condition that it is unchanged. Central rejects the second write ' +
+      'and reports the conflict. Then both change one path without a condition, and central accepts both changes in order.',
     topology: webCluster(2, EVENTUAL),
     events: [
       deed(2, 'admin', { kind: 'race', key: 'limit', admins: 2, gapMs: 0 }),
@@ -18,10 +18,10 @@ export const PEOPLE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'paused-by-an-admin',
-    shows: 'a rollout can be paused in the middle, and goes on where it was',
+    shows: 'a paused rollout resumes where it stopped',
     about:
-      'The disk of n3 is slow, which leaves time to have second thoughts. While the rollout is paused nobody ' +
-      'stages it who has not begun, and nothing is committed.',
+      'The disk of n3 is slow, which leaves time to pause the rollout. While it is paused, no further node ' +
+      'starts staging and nothing is committed.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'slow-disk', machine: 'n3', syncMs: 900, forMs: 20_000 }),
@@ -33,9 +33,9 @@ export const PEOPLE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'late-joiner',
-    shows: 'a node that joins gets what the group has committed, also in the middle of a rollout',
+    shows: 'a new node gets the committed revision, even during a rollout',
     about:
-      'n4 joins while a change is being staged. Under `strong` it belongs to those who must have staged it before the commit.',
+      'n4 joins while a change is being staged. Under `strong`, n4 must also stage the change before the commit.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'slow-disk', machine: 'n3', syncMs: 900, forMs: 12_000 }),
@@ -46,10 +46,10 @@ export const PEOPLE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'removed-node-returns',
-    shows: 'a node that is removed holds nobody up any more, and is not let in again',
+    shows: 'a removed node no longer blocks rollouts and cannot rejoin',
     about:
-      'n3 has no power, and under `strong` it blocks a change. An admin removes it: the change goes through with those who ' +
-      'are left, and a new gossip key keeps the lost machine out. When it turns up again it is told that it was removed.',
+      'n3 loses power and blocks a change under `strong`. An admin removes n3, and the change commits on the remaining ' +
+      'nodes. A new gossip key locks out the lost machine. When n3 returns, central rejects it as removed.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'power', machine: 'n3', downMs: 30_000 }),
@@ -60,10 +60,10 @@ export const PEOPLE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'name-is-taken',
-    shows: 'a machine cannot come under the name of another, even with a good token',
+    shows: 'a machine cannot join under the name of another node, even with a valid token',
     about:
-      'A second machine is set up as n2, with a key of its own. It is refused, and the first one is not disturbed: a ' +
-      'change reaches it as before.',
+      'A second machine tries to join as n2 with its own key. Central rejects it. The original n2 is unaffected and ' +
+      'still receives changes.',
     topology: webCluster(2, EVENTUAL),
     events: [deed(2, 'carol', { kind: 'join-again', node: 'n2', group: 'web' }), change(5, 'alice', 1)],
     lastsS: 12,

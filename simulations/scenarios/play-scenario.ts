@@ -37,7 +37,7 @@ export function tellScenario(
   const { name, shows, about, topology } = scenario
   const groups = topology.groups.map(
     ({ name: group, sets, policy }) =>
-      `group ${group} holds ${sets.join(' and ')} and rolls out by \`${policy.uses}\``,
+      `Group ${group} has ${sets.join(' and ')} and uses the policy \`${policy.uses}\`.`,
   )
   const nodes = topology.nodes.map(({ name: node }) => node).join(' ')
   return [
@@ -48,7 +48,7 @@ export function tellScenario(
     ...wrapped(about),
     '',
     ...wrapped(
-      `Here: central; ${groups.join('; ')}; nodes ${nodes}, with a process \`app\` on each. Job 1 declared them; all run revision 1.`,
+      `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them, and all nodes run revision 1.`,
     ),
     '',
     renderStory(linesOf(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),

@@ -6,20 +6,20 @@ const WAVES = { uses: 'gradual', with: { waves: [1, '100%'], bake: '10s', progre
 export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   {
     name: 'happy-rollout',
-    shows: 'a change reaches every process, and is committed because they said that they applied it',
+    shows: 'a change reaches every process and commits after the processes acknowledge it',
     about:
-      'Three nodes of one group under the policy `eventual`. A change is accepted when it is durable; each agent stores ' +
-      'it, hands it to its process, and reports when the process has applied it. A majority is enough to commit.',
+      'A group of three nodes uses the `eventual` policy. Central accepts a change once it is durable. Each agent stores ' +
+      'the change, passes it to its process and reports the acknowledgement. A majority is enough to commit.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1)],
     lastsS: 10,
   },
   {
     name: 'two-phases',
-    shows: 'under `strong` nobody activates a change before every node has staged it',
+    shows: 'under `strong`, no node activates a change before every node has staged it',
     about:
-      'The disk of n3 is slow, so it is the last to have the change on its platters. The others have it long before, and ' +
-      'wait: the commit comes when all three have staged it, and only then any process sees it.',
+      'The disk of n3 is slow, so n3 stages the change last. The other nodes ' +
+      'wait. Central commits when all three have staged the change, and only then do processes see it.',
     topology: webCluster(3, STRONG),
     events: [
       fault(1, { kind: 'slow-disk', machine: 'n3', syncMs: 900, forMs: 12_000 }),
@@ -29,41 +29,41 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'bad-value-rolls-back',
-    shows: 'a value that processes refuse takes itself back, as a new revision with the old content',
+    shows: 'a value that processes reject is rolled back by a new revision with the old content',
     about:
-      'The first change is good. The second is refused by the processes that try it: as soon as a majority has become ' +
-      'impossible, the policy gives the revision up, and the group goes forward to the content that worked.',
+      'The first change is good. Processes reject the second. As soon as a majority is no longer ' +
+      'possible, the policy rolls back, and the group commits a new revision with the last good content.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'reject')],
     lastsS: 14,
   },
   {
     name: 'refused-beforehand',
-    shows: 'under `strong` a process can say no before anything is activated',
+    shows: 'under `strong`, a process can reject a change before any node activates it',
     about:
-      'Processes that listen for it are asked whether they could take a value. One no is enough: the change is given ' +
-      'up while every process still runs what it ran.',
+      'Processes with a prepare listener validate each value during staging. One rejection is enough to roll ' +
+      'back the change while every process still runs the previous revision.',
     topology: webCluster(3, STRONG),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'refuse-to-prepare')],
     lastsS: 14,
   },
   {
     name: 'process-never-answers',
-    shows: 'silence is no consent: who does not acknowledge in time has rejected',
+    shows: 'a process that does not acknowledge in time counts as a rejection',
     about:
-      'Every process gets the second value and hangs over it. They have `applyTimeout` to answer, 10 s here. Then each ' +
-      'node reports a rejection, and the group goes back to what worked. Processes that still hang do not take that ' +
-      'either: the nodes say so, and somebody has to look after them.',
+      'Every process receives the second value and hangs. Processes must acknowledge within `applyTimeout`, 10 s here. After that, each ' +
+      'node reports a rejection, and the group rolls back. The hung processes do not acknowledge the rollback ' +
+      'either. The nodes report that, and an operator must restart the processes.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'hang')],
     lastsS: 24,
   },
   {
     name: 'crash-loop',
-    shows: 'a value that kills its processes is left by each agent itself',
+    shows: 'each agent falls back when a value crashes its process at startup',
     about:
-      'Whoever reads the second value dies. Its supervisor starts it again, and it dies again. At the third death the ' +
-      'agent puts the older generation back without asking anybody, so that its process lives, and reports why.',
+      'Every process that reads the second value crashes. Its supervisor restarts it, and it crashes again. After the third crash, the ' +
+      'agent falls back to the previous revision without waiting for central, and reports the reason.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'crash-loop')],
     lastsS: 20,
@@ -71,11 +71,11 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   {
     name: 'crashes-after-applied',
     shows:
-      'agents also leave a value that kills its processes only after it was committed, and the group says so',
+      'agents also fall back when a value crashes processes after the commit, and the group becomes degraded',
     about:
-      'Whoever runs the second value says that it applied it, and dies of it a moment later, again and again. The group has ' +
-      'committed it by then, and its job has succeeded. At the third death of its process within half a minute each agent ' +
-      'goes back by itself and reports why. The group is degraded: what is committed runs nowhere, until somebody undoes it.',
+      'Each process acknowledges the second value and crashes shortly after, on every restart. By then the group has ' +
+      'committed the value, and its job has succeeded. After the third crash within 30 seconds, each agent ' +
+      'falls back and reports the reason. The group is degraded, because no node runs the committed revision, until an admin rolls it back.',
     topology: webCluster(3, STRONG),
     events: [
       change(2, 'alice', 1),
@@ -98,7 +98,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     name: 'failed-liveness-probe',
     shows: 'a wave that never stays up for a whole bake pauses',
     about:
-      'The supervisor stops the process cleanly, again and again. That is no crash, so nothing rolls back. No bake ' +
+      'The supervisor repeatedly stops the process cleanly. A clean stop is not a crash, so nothing rolls back. No bake ' +
       'completes, so the rollout pauses at its timeout with one node affected.',
     topology: webCluster(3, WAVES),
     events: [change(2, 'alice', 1, 'fail-probe')],
@@ -106,8 +106,8 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'undo',
-    shows: 'rolling back is one more revision, with the content of an older one',
-    about: 'Two good changes, and an admin who wants the first one back.',
+    shows: 'a rollback creates a new revision with the content of an older one',
+    about: 'An admin makes two good changes and then rolls back to the first.',
     topology: webCluster(3, EVENTUAL),
     events: [
       change(2, 'alice', 1),
@@ -118,9 +118,9 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'frozen',
-    shows: 'while the cluster is frozen a change waits, and goes on by itself afterwards',
+    shows: 'a change waits during a freeze and rolls out automatically after the thaw',
     about:
-      'The freeze comes first. The change is accepted, so it is not lost; it is rolled out when the freeze ends.',
+      'An admin freezes the cluster. Central accepts a change during the freeze and rolls it out when the freeze ends.',
     topology: webCluster(3, EVENTUAL),
     events: [deed(2, 'carol', { kind: 'freeze', forMs: 6_000 }), change(4, 'alice', 1)],
     lastsS: 14,

@@ -14,24 +14,30 @@ const PASSED_MS = 250
 
 /** Actions of which the other lines say nothing. */
 const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>> = {
-  'node.draining': ({ node }) => [text(node), 'was told to drain'],
+  'node.draining': ({ node }) => [text(node), 'is draining'],
   'node.removed': ({ node }) => [text(node), 'was removed from the cluster'],
-  'node.liveness': ({ node, liveness }) => ['central', `counted ${text(node)} as ${text(liveness)}`],
+  'node.liveness': ({ node, liveness }) => ['central', `marked ${text(node)} as ${text(liveness)}`],
   'subscription.left': ({ node, group }) => [text(node), `left ${text(group)}`],
-  'subscription.absent': ({ node, group }) => ['central', `does without ${text(node)} in ${text(group)}`],
-  'subscription.returned': ({ node, group }) => ['central', `counts ${text(node)} in ${text(group)} again`],
+  'subscription.absent': ({ node, group }) => [
+    'central',
+    `marked ${text(node)} as absent from ${text(group)}`,
+  ],
+  'subscription.returned': ({ node, group }) => [
+    'central',
+    `marked ${text(node)} as present in ${text(group)} again`,
+  ],
   'token.revoked': ({ group }) => ['central', `revoked a token of ${text(group)}`],
   'configset.deleted': ({ path }) => ['central', `deleted ${text(path)}`],
   'group.deleted': ({ group }) => [text(group), 'was deleted'],
-  'cluster.frozen': ({ by }) => ['central', `was frozen by ${principal(by)}: nothing new is staged`],
+  'cluster.frozen': ({ by }) => ['central', `was frozen by ${principal(by)}: new rollouts wait`],
   'cluster.thawed': () => ['central', 'was thawed'],
   'rollout.paused': ({ group, reason }) => [text(group), `paused: ${short(reason)}`],
-  'rollout.resumed': ({ group }) => [text(group), 'went on'],
-  'alert.raised': ({ kind, subject }) => ['central', `raised an alert: ${text(kind)} of ${text(subject)}`],
-  'alert.cleared': ({ kind, subject }) => ['central', `cleared the alert: ${text(kind)} of ${text(subject)}`],
+  'rollout.resumed': ({ group }) => [text(group), 'resumed'],
+  'alert.raised': ({ kind, subject }) => ['central', `raised the alert ${text(kind)} for ${text(subject)}`],
+  'alert.cleared': ({ kind, subject }) => ['central', `cleared the alert ${text(kind)} for ${text(subject)}`],
   'keyring.moved': ({ generation, phase }) => [
     'central',
-    `moved gossip key ${text(generation)} on to ${text(phase)}`,
+    `moved gossip key ${text(generation)} to phase ${text(phase)}`,
   ],
 }
 
@@ -106,11 +112,7 @@ class JournalTeller {
       phases.set(text(node), text(phase))
       const what = `${text(phase)} revision ${text(revision)} of ${text(group)}`
       const more =
-        phase === 'activated'
-          ? ', and waits for its processes'
-          : phase === 'rejected'
-            ? `: ${short(reason)}`
-            : ''
+        phase === 'activated' ? ', waiting for processes' : phase === 'rejected' ? `: ${short(reason)}` : ''
       this.#sayPhase(text(node), text(group), text(revision), what + more)
     }
   }
@@ -127,14 +129,14 @@ class JournalTeller {
       case 'group.declared':
         return this.#say(
           text(group),
-          `was declared: ${list(data['sets'])} under ${this.#policyOf(text(group))}`,
+          `was declared: ${list(data['sets'])} with policy ${this.#policyOf(text(group))}`,
         )
       case 'rollout.started':
-        return this.#say(text(group), `began to roll out revision ${text(revision)} for ${jobName(data)}`)
+        return this.#say(text(group), `started to roll out revision ${text(revision)} for ${jobName(data)}`)
       case 'rollout.undone':
         return this.#say(
           text(group),
-          `gave up revision ${text(revision)}: ${short(reason)}${this.#laggards(data)}`,
+          `rolled back revision ${text(revision)}: ${short(reason)}${this.#laggards(data)}`,
         )
       case 'group.committed':
         return this.#say(text(group), this.#commit(data))
@@ -166,10 +168,10 @@ class JournalTeller {
     const content = `${text(group)} ${text(digest)}`
     const before = this.#contents.get(content)
     if (before === undefined) this.#contents.set(content, Number(revision))
-    const back = before === undefined ? '' : `, which is the content of revision ${before} again`
+    const back = before === undefined ? '' : ` with the content of revision ${before}`
     const members = this.#membersOf(text(group))
     if (members.size === 0)
-      return `committed revision ${text(revision)} at once${back}: no node has joined yet`
+      return `committed revision ${text(revision)}${back} immediately: no node has joined yet`
     const phases = [...members].map(node => this.#phasesOf(text(group), revision).get(node))
     const applied = phases.filter(phase => phase === 'applied').length
     const staged = phases.filter(phase => phase !== undefined && phase !== 'rejected').length
@@ -188,7 +190,7 @@ class JournalTeller {
     if (text(reason).startsWith('rejected')) return ''
     const phases = this.#phasesOf(text(group), revision)
     const missing = [...this.#membersOf(text(group))].filter(node => !phases.has(node)).toSorted()
-    return missing.length === 0 ? '' : ` (nothing was heard of ${missing.join(', ')})`
+    return missing.length === 0 ? '' : ` (no report from ${missing.join(', ')})`
   }
 
   #policyOf(group: string): string {

@@ -5,12 +5,12 @@ import { journalLines } from './journal-lines.ts'
 
 /** What is told of a process that did not simply take a value. */
 const BEHAVED: Readonly<Partial<Record<Reaction['behaviour'], string>>> = {
-  reject: 'refused',
-  hang: 'hung over',
-  crash: 'died of',
-  'crash-loop': 'died of',
-  'crash-later': 'died of',
-  'crash-slowly': 'died of',
+  reject: 'rejected',
+  hang: 'hung on',
+  crash: 'crashed on',
+  'crash-loop': 'crashed on',
+  'crash-later': 'crashed on',
+  'crash-slowly': 'crashed on',
   'fail-probe': 'failed its probe on',
 }
 

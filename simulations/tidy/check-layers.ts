@@ -52,16 +52,16 @@ function describe(file: SourceFile, found: Import, why: string | undefined): str
 }
 
 function objection(file: SourceFile, found: Import, dependencies: readonly string[]): string | undefined {
-  if (found.target.endsWith('.test.ts')) return 'A test is imported by nobody.'
+  if (found.target.endsWith('.test.ts')) return 'A test file must not be imported.'
   if (isTestOnly(file.path)) return undefined
   const layer = layerOf(file.path)
-  if (layer === undefined) return 'It lies in no layer: see simulations/tidy/layers.ts.'
+  if (layer === undefined) return 'It belongs to no layer: see simulations/tidy/layers.ts.'
   if (found.kind === 'file') return fileObjection(file.path, found.target, layer)
   return found.kind === 'package' ? packageObjection(file.path, found, layer, dependencies) : undefined
 }
 
 function fileObjection(path: string, target: string, layer: Layer): string | undefined {
-  if (isTestOnly(target)) return 'What ships never imports what only tests.'
+  if (isTestOnly(target)) return 'Product code must not import test-only code.'
   const own = layer.separate === true ? ownFolder(path, layer.folder) : layer.folder
   return [own, ...layer.mayImport].some(folder => isInside(target, folder)) ? undefined : layer.why
 }
@@ -79,10 +79,10 @@ function packageObjection(
   dependencies: readonly string[],
 ): string | undefined {
   const door = DOORS[found.target]
-  if (door !== undefined && !isInside(path, door)) return `Only ${door} knows this package.`
+  if (door !== undefined && !isInside(path, door)) return `Only ${door} may import this package.`
   if (layer.packages !== undefined && !layer.packages.includes(found.target)) return layer.why
   // What browsers get is bundled when the project is built: users need none of it.
   const isBundled = path.startsWith('runtime/inspector/')
   if (found.typeOnly || isBundled || dependencies.includes(found.target)) return undefined
-  return 'It is no dependency in package.json: users would not have it.'
+  return 'It is not a dependency in package.json, so users would not have it.'
 }

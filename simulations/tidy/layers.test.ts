@@ -38,7 +38,7 @@ test('imports point one way: actors and policies, runtime, agent, simulations', 
 })
 
 test('the layers list no part that no file imports', t => {
-  expectNone(t, 'No file imports these any more: take them off LAYERS.', findIdleImports(files))
+  expectNone(t, 'No file imports these: remove them from LAYERS.', findIdleImports(files))
 })
 
 test('folders side by side in runtime and agent form no cycle, at any depth', t => {
@@ -151,7 +151,7 @@ test('a load is found through other files, and types load nothing', t => {
 })
 
 test('the command line, the inspector and the API know central by runtime/control alone', t => {
-  expectNone(t, 'Ask `Control` for it, or move the type to runtime/control:', findEngineImports(files))
+  expectNone(t, 'Get it through `Control`, or move the type to runtime/control:', findEngineImports(files))
   const text = `import type { Leader } from '../../engine/leader.ts'`
   t.is(findEngineImports([asSource({ path: 'runtime/api/routes/a.ts', text })]).length, 1)
 })

@@ -28,7 +28,7 @@ export function findProjectRoot(): string {
   while (!existsSync(join(directory, 'package.json'))) {
     const parent = dirname(directory)
     if (parent === directory)
-      throw new Error('No package.json above the tidy test: it runs inside the project only.')
+      throw new Error('No package.json found above the tidy test. Run it inside the project.')
     directory = parent
   }
   return directory

@@ -29,7 +29,7 @@ const RULES: readonly SourceRule[] = [
     pattern: UNFINISHED,
     within: 'text',
     appliesTo: everywhere,
-    advice: 'finish it, or leave it out and say so where a reader looks for it',
+    advice: 'finish the work, or remove it and document the limitation',
   },
   {
     pattern: /\bwhoever\b/gi,
@@ -41,25 +41,26 @@ const RULES: readonly SourceRule[] = [
     pattern: /\b(?:test|t)(?:\.serial)?\.(?:skip|only|failing|todo)\b/g,
     within: 'code',
     appliesTo: outsideTestKit,
-    advice: 'a test runs; what needs a program of the system uses `testWith` of the test kit',
+    advice:
+      'do not skip or focus tests: use `testWith` from the test kit for a test that needs a system program',
   },
   {
     pattern: /\bt\.pass\(/g,
     within: 'code',
     appliesTo: outsideTestKit,
-    advice: 'assert what is promised; that nothing is thrown is `t.notThrows`',
+    advice: 'assert the expected behavior, or use `t.notThrows`',
   },
   {
     pattern: /new Promise(?:<[^>]*>)?\(\s*\(?\w+\)?\s*=>\s*\{?\s*(?:void )?setTimeout\b|timers\/promises/g,
     within: 'code',
     appliesTo: inTests,
-    advice: 'a test does not sleep: await an event, or `pollUntil` of the test kit',
+    advice: 'do not sleep in tests: await an event, or use `pollUntil` from the test kit',
   },
   {
     pattern: /\b(?:interface|class|type) (?:I[A-Z]\w*[a-z]\w*|\w+Impl)\b/g,
     within: 'code',
     appliesTo: path => !/\bimports\.ts$/.test(path),
-    advice: 'no `I…`, no `…Impl`: name it by what it is',
+    advice: 'use a descriptive name without `I…` or `…Impl`',
   },
 ]
 
@@ -87,10 +88,10 @@ function sizes(file: SourceFile): string[] {
   const problems = lines.flatMap((line, index) => {
     const columnsMax = columnsAllowed(line, code[index] ?? '', uncommented[index] ?? '')
     if (line.length <= columnsMax) return []
-    return [`${file.path}:${index + 1} is ${line.length} columns wide: at most ${columnsMax}`]
+    return [`${file.path}:${index + 1} is ${line.length} columns wide: the limit is ${columnsMax}`]
   })
   if (lines.length > FILE_LINES_MAX) {
-    problems.push(`${file.path} has ${lines.length} lines: split it by idea, at most ${FILE_LINES_MAX}`)
+    problems.push(`${file.path} has ${lines.length} lines: split it, the limit is ${FILE_LINES_MAX}`)
   }
   return problems
 }

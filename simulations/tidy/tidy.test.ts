@@ -27,7 +27,7 @@ test('cores touch the world through ports only', t => {
 })
 
 test('the list of adapters holds no idle entry', t => {
-  expectNone(t, 'These touch nothing any more: take them off ADAPTERS.', findIdleAdapters(sources))
+  expectNone(t, 'These no longer do I/O: remove them from ADAPTERS.', findIdleAdapters(sources))
 })
 
 test('the top level is as agreed', t => {
@@ -39,15 +39,15 @@ test('names are in kebab-case and say what is inside', t => {
 })
 
 test('every actor says what it is', t => {
-  expectNone(t, 'An actor is read in its README first:', checkReadmes(files, 'actors'))
+  expectNone(t, 'Every actor needs a README:', checkReadmes(files, 'actors'))
 })
 
 test('no file tells of the machine that it was written on', t => {
-  expectNone(t, 'Committed files hold neither machine paths nor registry addresses:', checkLeaks(files))
+  expectNone(t, 'Committed files must not contain machine paths or registry URLs:', checkLeaks(files))
 })
 
 test('links between documents lead somewhere', t => {
-  expectNone(t, 'Mend or remove the link:', checkLinks(files))
+  expectNone(t, 'Fix or remove the link:', checkLinks(files))
 })
 
 test('documents of the package link only to what is in it', t => {

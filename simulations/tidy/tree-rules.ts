@@ -26,7 +26,7 @@ export function checkTop(files: readonly ProjectFile[]): string[] {
   const names = new Set(files.map(file => file.path.split('/')[0] ?? ''))
   return [...names]
     .filter(name => !name.startsWith('.') && !TOP_FOLDERS.has(name) && !TOP_FILES.has(name))
-    .map(name => `${name} lies at the top: move it into ${[...TOP_FOLDERS].join(', ')}`)
+    .map(name => `${name} is at the top level: move it into ${[...TOP_FOLDERS].join(', ')}`)
 }
 
 /** Names of files and folders that are not in kebab-case, or say nothing. */
@@ -40,7 +40,7 @@ export function checkNames(files: readonly ProjectFile[]): string[] {
         problems.add(`${path}: ${part} is not in kebab-case`)
     }
     const drawer = parts.find(part => DRAWERS.has(part.replace(/\.ts$/, '')))
-    if (drawer !== undefined) problems.add(`${path}: ${drawer} is a drawer; name it after what it holds`)
+    if (drawer !== undefined) problems.add(`${path}: ${drawer} is too generic: name it after its contents`)
   }
   return [...problems]
 }
@@ -57,7 +57,7 @@ export function checkReadmes(files: readonly ProjectFile[], parent: string): str
   )
   return [...folders]
     .filter(folder => !paths.has(`${folder}/README.md`))
-    .map(folder => `${folder} has no README.md: say in a few lines what it is and what it promises`)
+    .map(folder => `${folder} has no README.md: describe its purpose and guarantees in a few lines`)
 }
 
 interface Leak {
@@ -72,14 +72,14 @@ const LEAKS: readonly Leak[] = [
       String.raw`(?<![\w.~$}/-])/(?:work|root|home/\w+|Users/\w+|tmp/\w+)(?=/|['"\s${'`'}])`,
       'g',
     ),
-    advice: 'a path of one machine: make it relative, or ask for a temporary directory',
+    advice: 'machine-specific path: use a relative path or a temporary directory',
   },
   {
     pattern: new RegExp(
       String.raw`https?://(?:[\w-]+\.)*registry\.[\w.-]+|["]resolved":|deb\.debian\.org`,
       'g',
     ),
-    advice: 'the address of a registry: which one is used is the business of who installs',
+    advice: 'registry URL: leave the choice of registry to the user',
   },
 ]
 

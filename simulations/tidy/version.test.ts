@@ -26,7 +26,7 @@ test('a new version fails the check until it is synced, and mentions of old rele
 
   const stale = syncVersion(copy, '--check')
   t.is(stale.status, 1)
-  t.regex(stale.stderr, /pyproject\.toml does not state 10\.20\.30/)
+  t.regex(stale.stderr, /pyproject\.toml does not contain version 10\.20\.30/)
 
   t.is(syncVersion(copy).status, 0)
   t.is(syncVersion(copy, '--check').status, 0)

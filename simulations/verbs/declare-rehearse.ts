@@ -13,31 +13,34 @@ const EXIT_INTERRUPTED = 130
 export function declareRehearse(program: Command): void {
   const verb = program
     .command('rehearse')
-    .summary('play a change many times, with crashes and partitions, before it is applied')
+    .summary('simulate a change under crashes and partitions before you apply it')
     .description(
-      'Plays the manifests on a simulated cluster under many seeds, by the real engine and policies, while machines crash and networks part. Says how often and how soon the change commits, why not, how many nodes a bad one reaches, and how many reject it though it commits. Exits 1 when a limit is exceeded.',
+      'Simulate the rollout of manifests many times, with the real policies, while nodes crash and networks partition. The report shows how often and how fast the change commits, why it fails, its blast radius, and how many nodes reject it. Exits with code 1 if a limit is exceeded.',
     )
     .addOption(fileOption())
-    .option('--seeds <n>', 'how many runs (default 100)')
-    .option('--seed <n>', 'this run alone, with its story')
-    .option('--nodes <n>', 'offline: a cluster of so many nodes, made up from the manifests')
-    .option('--processes <n>', 'offline: processes of each node in each group (default 1)')
-    .option('--policy <name>', 'offline: roll out by this policy')
-    .option('--faults <profile>', 'none, light, heavy or swarm (default light; none with --strike)')
+    .option('--seeds <n>', 'number of runs (default 100)')
+    .option('--seed <n>', 'run only this seed and print its trace')
+    .option('--nodes <n>', 'rehearse offline, on this many nodes generated from the manifests')
+    .option('--processes <n>', 'offline: processes per node and group (default 1)')
+    .option('--policy <name>', 'offline: roll out with this policy')
+    .option('--faults <profile>', 'none, light, heavy or swarm (default light, or none with --inject)')
     .option(
-      '--strike <fault>',
-      'a fault in every run: KIND=NODE,at=DURATION,for=DURATION with agent-restart, process-crash, node-lost or partition; central-crash takes no node; repeatable',
-      (strike: string, before: string[] | undefined) => [...(before ?? []), strike],
+      '--inject <fault>',
+      'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition or central-crash. Omit =NODE for central-crash',
+      collect,
     )
-    .option('--reject <share>', 'chance that a process rejects the change, such as 1%')
-    .option('--slow <p99=duration>', 'how slowly processes acknowledge (default p99=500ms)')
-    .option('--jobs <n>', 'offline: threads (default one for each processor)')
-    .option('--max-rollback <share>', 'limit: share of runs that are rolled back, such as 5%')
-    .option('--max-paused <share>', 'limit: share of runs that are paused')
-    .option('--max-failed <share>', 'limit: share of runs that fail or do not end')
-    .option('--max-blast <share>', 'limit: share of a group that runs what is rolled back, in the worst run')
+    .addOption(
+      program.createOption('--strike <fault>', 'deprecated name of --inject').argParser(collect).hideHelp(),
+    )
+    .option('--reject <share>', 'probability that a process rejects the change, such as 1%')
+    .option('--slow <p99=duration>', 'acknowledgement latency of processes (default p99=500ms)')
+    .option('--jobs <n>', 'offline: number of threads (default one per CPU)')
+    .option('--max-rollback <share>', 'limit: share of runs that roll back, such as 5%')
+    .option('--max-paused <share>', 'limit: share of runs that pause')
+    .option('--max-failed <share>', 'limit: share of runs that fail or do not finish')
+    .option('--max-blast <share>', 'limit: blast radius of the worst run')
     .option('--max-rejected <share>', 'limit: share of a group that rejects the change, in the worst run')
-    .option('--max-time <p99=duration>', 'limit: time to commit; a run that does not commit takes for ever')
+    .option('--max-time <p99=duration>', 'limit: time to commit (infinite for a run that does not commit)')
     .action(async (flags: RehearseFlags, command: Command) => {
       const session = await openSession(command)
       const wish = readRehearseFlags(flags)
@@ -51,18 +54,22 @@ export function declareRehearse(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor rehearse -f change.yaml', '100 runs on the shape of the cluster as it is'],
+      ['konor rehearse -f change.yaml', '100 runs on a model of the current cluster'],
       ['konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes'],
-      ['konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'a bad day'],
-      ['konor rehearse -f change.yaml --strike node-lost=n7,at=1s,for=5m', 'what if that machine fails'],
-      ['konor rehearse -f change.yaml --nodes 50 --seed 17', 'what happened in that run'],
+      ['konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'with many faults'],
+      ['konor rehearse -f change.yaml --inject node-lost=n7,at=1s,for=5m', 'lose node n7 in every run'],
+      ['konor rehearse -f change.yaml --nodes 50 --seed 17', 'print the trace of one run'],
       [
         'konor rehearse -f change.yaml --nodes 500 --max-rollback 5% --max-rejected 0% -o json',
-        'a gate for CI: exits 1 when a limit is exceeded',
+        'in CI: exit with code 1 if a limit is exceeded',
       ],
     ],
     next: 'konor apply -f FILE.',
   })
+}
+
+function collect(value: string, before: readonly string[] | undefined): string[] {
+  return [...(before ?? []), value]
 }
 
 async function play(

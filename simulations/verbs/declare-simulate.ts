@@ -7,21 +7,24 @@ import { teach } from '../../runtime/cli/verb.ts'
 export function declareSimulate(program: Command): void {
   const verb = program
     .command('simulate')
-    .summary('run clusters under faults on virtual time')
+    .summary('run deterministic cluster simulations with injected faults')
     .description(
-      'Runs a whole cluster in this process: central, agents and processes as they ship, on virtual time, while machines ' +
-        'lose power, networks part, disks fail and admins race. A seed decides all of it. Exit 1 when a promise was broken, ' +
-        'with its story and the command that runs it again.',
+      'Simulate a whole cluster in one process, on virtual time. The real central, agents and SDK run under power loss, ' +
+        'network partitions, disk failures and concurrent admin operations. The seed determines the whole run. If an invariant ' +
+        'is violated, the command prints the trace and a command to reproduce it, and exits with code 1.',
     )
-    .option('--seed <n>', 'run one seed; without --seed and --seeds: a hundred random ones')
-    .option('--seeds <a..b>', 'run all of them')
-    .option('--scenario <name>', 'tell a short story that was written by hand; `list` names them all')
-    .option('--jobs <n>', 'processes that run seeds beside one another')
-    .option('--for <duration>', 'run random seeds for so long')
-    .option('--set <name=value...>', 'replace what the seed decides, as its first line shows it')
-    .option('--only <ids>', 'let only these faults and deeds of the seed happen, separated by commas')
-    .option('--shrink', 'look for the fewest faults and deeds that break the same promise')
-    .option('--story', 'print who did what when, also when all went well')
+    .option('--seed <n>', 'run one seed (default: 100 random seeds)')
+    .option('--seeds <a..b>', 'run a range of seeds')
+    .option('--scenario <name>', 'run a predefined scenario, or `list` to list them')
+    .option('--jobs <n>', 'number of processes that run seeds in parallel')
+    .option('--for <duration>', 'run random seeds for this long')
+    .option('--set <name=value...>', 'override an option from the first line of the output')
+    .option('--only <ids>', 'run only these faults and operations of the seed (comma-separated)')
+    .option('--shrink', 'find the fewest faults and operations that violate the same invariant')
+    .option('--trace', 'print the full trace, even if the run passes')
+    .addOption(
+      program.createOption('--story', 'deprecated name of --trace').implies({ trace: true }).hideHelp(),
+    )
     .action(async (flags: SimulateFlags, command: Command) => {
       const { runSimulate } = await import('./simulate/run-simulate.ts')
       const kept = await runSimulate(await openSession(command), flags)
@@ -29,12 +32,12 @@ export function declareSimulate(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor simulate --scenario list', 'short stories to begin with'],
-      ['konor simulate --scenario bad-value-rolls-back', 'one of them'],
-      ['konor simulate --seed 7 --story', 'one run, told'],
-      ['konor simulate --seeds 1..1000 --jobs 2', 'a sweep'],
-      ['konor simulate --seed 7 --shrink', 'the shortest story that breaks the same promise'],
+      ['konor simulate --scenario list', 'list the predefined scenarios'],
+      ['konor simulate --scenario bad-value-rolls-back', 'run one scenario'],
+      ['konor simulate --seed 7 --trace', 'run one seed and print its trace'],
+      ['konor simulate --seeds 1..1000 --jobs 2', 'run 1,000 seeds in two processes'],
+      ['konor simulate --seed 7 --shrink', 'reduce a failing run to a minimal one'],
     ],
-    next: 'the command that a failure prints.',
+    next: 'after a failure, run the printed command to reproduce it.',
   })
 }

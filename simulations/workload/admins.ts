@@ -92,9 +92,9 @@ export class Admins {
   /** That a job was accepted is told of the journal; here, when its admin had to wait for that, or heard it never. */
   #tellAnswer(who: string, { id }: Deed, askedAtMs: number, { job, refusal }: Outcome): void {
     const { world } = this.#cluster
-    if (refusal !== undefined) world.tell(who, `${id} was refused: ${refusal}`)
+    if (refusal !== undefined) world.tell(who, `${id} was rejected: ${refusal}`)
     else if (world.nowMs - askedAtMs > SOON_MS)
-      world.tell(who, `${id} was answered${job === undefined ? '' : `: job ${job}`}`)
+      world.tell(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
     else world.trace.note(world.nowMs, `${id} ${job ?? ''}`, who)
   }
 
@@ -103,7 +103,7 @@ export class Admins {
       const answer = await this.#perform(deed)
       return isJob(answer) ? { job: answer.id, index: answer.index } : {}
     } catch (error) {
-      return { refusal: isKonorError(error) ? error.code : `not an error of the product: ${String(error)}` }
+      return { refusal: isKonorError(error) ? error.code : `an unexpected exception: ${String(error)}` }
     }
   }
 

@@ -125,7 +125,7 @@ export async function raiseAlarm({ cluster }: Hands, { node }: Of<'alarm'>): Pro
     kind: 'flapping',
     subject: `node/${node}`,
     severity: 'warning',
-    summary: 'as if it came and went',
+    summary: 'simulated flapping',
     evidence: {},
     targets: webhooksOf(topology.receivers ?? 0).map(({ id }) => id),
   }

@@ -10,14 +10,13 @@ const SENTENCES: { readonly [Kind in DeedKind]?: Sentence<Kind> } = {
     (allOrNothing === undefined ? '' : `, all or nothing${taken(allOrNothing.behave)}`),
   'remove-key': ({ path }) => `removes a key from ${path}`,
   rollback: ({ group, back }) =>
-    `rolls ${group} back${back === 0 ? '' : ` to the ${ordinal(back)} revision before`}`,
+    `rolls back ${group}${back === 0 ? '' : ` to the ${ordinal(back)} previous revision`}`,
   control: ({ group, action, look }) =>
     look === undefined
-      ? `asks to ${action} the rollout of ${group}`
-      : `looks for a rollout to ${action}, first in ${group}`,
-  cancel: ({ mode, look }) =>
-    `${look === undefined ? '' : 'looks for what runs, and '}cancels a job (${mode})`,
-  freeze: ({ forMs }) => `freezes the cluster, to thaw it after ${Number((forMs / 1_000).toFixed(1))} s`,
+      ? `requests to ${action} the rollout of ${group}`
+      : `finds a rollout to ${action}, starting with ${group}`,
+  cancel: ({ mode, look }) => `${look === undefined ? '' : 'lists running jobs and '}cancels a job (${mode})`,
+  freeze: ({ forMs }) => `freezes the cluster for ${Number((forMs / 1_000).toFixed(1))} s`,
   drain: ({ node }) => `drains ${node}`,
   'remove-node': ({ node }) => `removes ${node}`,
   'join-node': ({ node, groups }) => `adds ${node} to ${groups.join(' and ')}`,
@@ -26,27 +25,28 @@ const SENTENCES: { readonly [Kind in DeedKind]?: Sentence<Kind> } = {
   'stop-process': ({ process }) => `stops ${process} for a while`,
   race: ({ key, admins }) => `${admins} admins race for the key ${key}`,
   twice: ({ path, value }) => `changes ${path} to value ${value}, and sends the request twice`,
-  'late-token': ({ node, group }) => `adds ${node} to ${group} with a token that is past its time`,
-  'join-again': ({ node }) => `sets another machine up under the name of ${node}`,
-  rejoin: ({ node }) => `removes ${node}, and sets its machine up anew`,
+  'late-token': ({ node, group }) => `adds ${node} to ${group} with an expired token`,
+  'join-again': ({ node }) => `sets up another machine with the name ${node}`,
+  rejoin: ({ node }) => `removes ${node} and reinstalls its machine`,
   'delete-path': ({ path }) => `deletes ${path}`,
   'delete-group': ({ group }) => `deletes ${group}, and declares it again`,
-  bulk: ({ path, sizeBytes }) => `makes ${path} ${sizeBytes} bytes large`,
+  bulk: ({ path, sizeBytes }) => `grows ${path} to ${sizeBytes} bytes`,
   contend: ({ wishes, freezeAfterMs }) =>
-    `and others want ${wishes.map(({ paths, value }) => `${paths.join(' and ')} at value ${value}`).join(', ')}, all at once` +
+    `and other admins concurrently set ${wishes.map(({ paths, value }) => `${paths.join(' and ')} to value ${value}`).join(', ')}` +
     (freezeAfterMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
-  'old-write': ({ writers }) => `and others, ${writers} in all, write from one and the same old state`,
-  'retry-job': () => 'asks for a job to be tried again',
+  'old-write': ({ writers }) =>
+    `and other admins (${writers} in total) write based on the same outdated state`,
+  'retry-job': () => 'retries a job',
 }
 
 /** What processes make of a value, by what it says. */
 const TAKEN: Readonly<Record<string, string>> = {
-  reject: 'refuse',
-  'refuse-to-prepare': 'refuse when asked beforehand',
-  hang: 'never answer to',
+  reject: 'reject',
+  'refuse-to-prepare': 'reject during staging',
+  hang: 'never acknowledge',
   crash: 'crash on',
   'crash-loop': 'crash on whenever they read it',
-  'crash-later': 'take and die of a while later, again and again',
+  'crash-later': 'accept and then crash on repeatedly',
   'crash-slowly': 'accept and crash on later, under a supervisor with backoff',
   'fail-probe': 'accept and then fail their liveness probe on',
 }

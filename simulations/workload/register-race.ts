@@ -115,7 +115,7 @@ function racer({ by = 'admin' }: Deed, part: string): string {
 }
 
 const OUTCOMES = {
-  true: (key: string) => `wrote ${key}, because nobody had moved it`,
-  false: (key: string) => `was refused: ${key} had moved since it was read`,
-  undefined: (key: string) => `never heard whether ${key} was written`,
+  true: (key: string) => `wrote ${key}, which was unchanged since the read`,
+  false: (key: string) => `was rejected: ${key} changed since the read`,
+  undefined: (key: string) => `got no response to the write of ${key}`,
 } as const

@@ -10,7 +10,7 @@ test('a program that wakes itself at once, or every moment, ends the run by name
     const again = (): void => void world.after(everyMs, again)
     again()
     const thrown = await t.throwsAsync(world.run(60_000), { instanceOf: NeverRests })
-    t.regex(thrown.message, /never rests/)
+    t.regex(thrown.message, /possible livelock/)
     t.true(world.nowMs < 1_000)
   }
 })

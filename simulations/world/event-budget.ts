@@ -33,5 +33,5 @@ export class EventBudget {
 }
 
 function seconds(ms: number): string {
-  return `${(ms / SECOND_MS).toFixed(3)} s: something in the world never rests`
+  return `${(ms / SECOND_MS).toFixed(3)} s: possible livelock`
 }

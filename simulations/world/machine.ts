@@ -76,6 +76,6 @@ export class Machine {
   powerOn(): void {
     if (this.#isUp) return
     this.#isUp = true
-    this.world.tell(this.name, 'had power again', 'turn')
+    this.world.tell(this.name, 'regained power', 'turn')
   }
 }

@@ -104,7 +104,7 @@ export class Program {
     if (this.#state !== 'runs') return
     this.#state = 'stands'
     this.life.stands.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
-    this.machine.world.tell(this.name, 'stood still')
+    this.machine.world.tell(this.name, 'was suspended')
   }
 
   resume(): void {
@@ -112,7 +112,7 @@ export class Program {
     this.#state = 'runs'
     const stand = this.life.stands.at(-1)
     if (stand !== undefined) stand.toMs = this.machine.world.nowMs
-    this.machine.world.tell(this.name, 'went on')
+    this.machine.world.tell(this.name, 'resumed')
     for (const work of this.#backlog.splice(0)) this.enter(work)
   }
 
@@ -132,7 +132,7 @@ export class Program {
     const { world } = this.machine
     // That its machine lost power says it for all programs there.
     if (end === 'power') world.trace.note(world.nowMs, 'cut off', this.name)
-    else world.tell(this.name, end === 'exit' ? 'ended' : 'crashed')
+    else world.tell(this.name, end === 'exit' ? 'exited' : 'crashed')
     for (const listener of this.#onEnd.splice(0)) listener(end)
   }
 

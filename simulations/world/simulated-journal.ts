@@ -130,7 +130,7 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
       pending.add(request)
       await later(FIRST_TRY_MS + program.machine.world.around(random, conditions.appendMs))
       pending.delete(request)
-      if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', 'the disk of the journal is full')
+      if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the journal's disk is full")
       const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
       if (isUnclear && random.fraction() < 0.5) throw unclear()
       const head = await inner.append(request)
@@ -152,8 +152,5 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
 
 /** Nobody said whether an append happened. */
 export function unclear(): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_AMBIGUOUS',
-    'no answer to the append: whether it happened is not known',
-  )
+  return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no response to the append, so its outcome is unknown')
 }

@@ -83,7 +83,7 @@ export class SimulatedLink implements Link {
     if (message.length > LINK_MESSAGE_BYTES_MAX)
       throw new KonorError(
         'KONOR_LINK_OVERSIZED',
-        `a message of ${message.length} bytes is over ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
+        `a message of ${message.length} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
       )
     const peer = this.#peer
     if (this.#isClosing || !this.#owner.isAlive || peer === undefined) return true

@@ -88,7 +88,7 @@ class SharedLogClient implements SharedJournal {
     const { conditions, random } = this.#log.store
     return this.#ask(async () => {
       await this.#laterThere(FIRST_TRY_MS + drawAppendMs(random, conditions.appendMs))
-      if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', 'the disk of the log is full')
+      if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the log's disk is full")
       const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
       if (isUnclear && random.fraction() < 0.5) throw unclear()
       const after = await this.#inner.append(request)
@@ -225,7 +225,7 @@ class Subscription {
 }
 
 function silent(): KonorError {
-  return new KonorError('KONOR_JOURNAL_IO', 'the log did not answer in time')
+  return new KonorError('KONOR_JOURNAL_IO', 'the log did not respond in time')
 }
 
 /** The shared journal of the product, for one life of a central, on the log service of the world. */

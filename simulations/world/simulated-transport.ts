@@ -60,9 +60,7 @@ class Dial {
     this.#program = program
     this.#options = options
     this.#settle = settle
-    const cancel = program.later(options.timeoutMs, () =>
-      this.#refuse('KONOR_LINK_UNREACHABLE', 'no answer in time'),
-    )
+    const cancel = program.later(options.timeoutMs, () => this.#refuse('KONOR_LINK_UNREACHABLE', 'timed out'))
     this.#settle = {
       resolve: link => {
         cancel()
@@ -85,7 +83,7 @@ class Dial {
     if (this.#isOver || !this.#program.isAlive) return
     if (far === undefined)
       return this.#program.enter(() =>
-        this.#refuse('KONOR_LINK_UNREACHABLE', 'nobody listens at any address'),
+        this.#refuse('KONOR_LINK_UNREACHABLE', 'connection refused at every address'),
       )
     const near = this.#program.machine.name
     const { world } = this.#network
@@ -120,12 +118,11 @@ class Dial {
     const backMs = this.#network.linkDelayMs(far.name, this.#program.machine.name)
     const answer = (act: () => void): void => void this.#program.later(backMs, act)
     if (listener === undefined)
-      return answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'nobody listens there'))
-    if (listener.isFull)
-      return answer(() => this.#refuse('KONOR_LINK_REFUSED', 'as many links as it may have'))
+      return answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'connection refused'))
+    if (listener.isFull) return answer(() => this.#refuse('KONOR_LINK_REFUSED', 'connection limit reached'))
     const { publicKey } = listener.options.keyPair
     if (Buffer.compare(publicKey, remotePublicKey) !== 0)
-      return answer(() => this.#refuse('KONOR_LINK_WRONG_PEER', 'answered without proof of the pinned key'))
+      return answer(() => this.#refuse('KONOR_LINK_WRONG_PEER', 'did not prove that it has the pinned key'))
     const { near, far: farEnd } = SimulatedLink.pair(
       this.#network,
       { program: this.#program, publicKey: asKey ?? keyPair.publicKey },

@@ -52,7 +52,7 @@ interface Fleet {
 
 export const changeBench: Bench = {
   name: 'change',
-  about: 'one PUT of 256 bytes until the last process has it, and etcd with as many watchers',
+  about: 'latency of one 256-byte PUT to the last process, compared with etcd with as many watchers',
   async run(context) {
     const figures: Figure[] = [
       { name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: await measureSyncFloor(context) },
@@ -64,7 +64,7 @@ export const changeBench: Bench = {
       figures.push(...changeFigures(size, '', await measureChanges(fleet, watchers, false)))
       if (size.agents > 1) {
         const preparing = await measureChanges(fleet, watchers, true)
-        figures.push(...changeFigures(size, ', asked to prepare first', preparing))
+        figures.push(...changeFigures(size, ', with a prepare phase', preparing))
         figures.push(...(await sizeFigures(fleet)))
       }
       await Promise.all([...fleet.agents, fleet.central].map(({ program }) => program.stop()))
@@ -139,13 +139,13 @@ function changeFigures(size: Size, how: string, { ours, etcd, centralMs, agentMs
   return [
     figure('PUT → (a) accepted, durable', times => times.acceptedMs),
     {
-      ...figure('PUT → (b) the last has swapped', times => times.swappedMs),
+      ...figure('PUT → (b) last process updated', times => times.swappedMs),
       ...beside,
       goals: [{ of: 'ratio', atMost: size.atMost }],
     },
-    figure('PUT → (c) a majority has applied, journaled', times => times.endedMs),
-    { name: named("central's processor"), unit: 'ms', ours: { value: centralMs } },
-    { name: named("an agent's processor"), unit: 'ms', ours: { value: agentMs } },
+    figure('PUT → (c) applied by a majority, journaled', times => times.endedMs),
+    { name: named('central CPU time'), unit: 'ms', ours: { value: centralMs } },
+    { name: named('agent CPU time'), unit: 'ms', ours: { value: agentMs } },
   ]
 }
 

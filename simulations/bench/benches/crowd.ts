@@ -22,7 +22,7 @@ interface Weight {
 
 export const crowdBench: Bench = {
   name: 'crowd',
-  about: `what one of ${AGENTS} connected agents costs central: memory with its actors, a change for all`,
+  about: `central's memory per agent and rollout time with ${AGENTS} connected agents`,
   async run(context) {
     const { program, http } = await startCentralScript(context, 'weighed-central.js')
     await applyManifests(http, groupManifests(GROUP, PATH, { uses: 'eventual', with: {} }))
@@ -38,12 +38,12 @@ export const crowdBench: Bench = {
     const changeMs = await changeAll(http, WARMUP_AGENTS + AGENTS, 'second change')
     return [
       ...weightFigures(before, after, await saidAfter<Weight>(program, 'weigh')),
-      { name: 'agents that join', unit: '/s', ours: { value: AGENTS / joinSeconds } },
+      { name: 'agent joins', unit: '/s', ours: { value: AGENTS / joinSeconds } },
       {
-        name: `a change until ${WARMUP_AGENTS + AGENTS} agents applied`,
+        name: `one change, until applied by ${WARMUP_AGENTS + AGENTS} agents`,
         unit: 'ms',
         ours: { value: changeMs },
-        note: 'until GET of the group counts all of them; the agents are one process that applies at once',
+        note: 'until GET of the group counts all agents, which run in one process and apply immediately',
       },
     ]
   },
@@ -60,11 +60,11 @@ function weightFigures(before: Weight, joined: Weight, changed: Weight): Figure[
       ...figure('central, resident per connected agent', 'rss', joined),
       beside: { name: 'etcd, published, per watcher', value: 35 },
       goals: [{ of: 'value', atMost: 35 }],
-      note: `link, session and actors (node, identity, subscription); growth from ${WARMUP_AGENTS} agents to ${AGENTS} more, garbage collected`,
+      note: `link, session and actors (node, identity, subscription), measured by adding ${AGENTS} agents to ${WARMUP_AGENTS}, after garbage collection`,
     },
-    figure('of it, JavaScript heap', 'heapUsed', joined),
-    figure('of it, buffers', 'external', joined),
-    figure('resident, after a change for all', 'rss', changed),
+    figure('of which JavaScript heap', 'heapUsed', joined),
+    figure('of which buffers', 'external', joined),
+    figure('resident, after a change to all agents', 'rss', changed),
   ]
 }
 

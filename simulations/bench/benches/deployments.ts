@@ -18,13 +18,13 @@ import { signedIn } from './inspector.ts'
 const DEPLOYMENTS = 10_000
 const ROUNDS = 9
 const QUESTIONS = {
-  'the first 50, those in trouble first, with counts': 'deployments?sort=trouble&limit=50',
+  'the first 50, unhealthy first, with counts': 'deployments?sort=trouble&limit=50',
   'by state, offer and path': 'deployments?state=failed&uses=route&below=/shop&limit=50',
-  'by words': 'deployments?search=billing+service-29&limit=50',
+  'by text search': 'deployments?search=billing+service-29&limit=50',
   'a page of 1,000': 'deployments?limit=1000',
-  'the network, which thousands use': `deployments${NETWORK}`,
+  'one deployment with thousands of dependents': `deployments${NETWORK}`,
   'the whole graph': 'dependencies',
-  'what a change of the network would touch': `dependencies?path=${NETWORK}`,
+  'the dependents of that deployment': `dependencies?path=${NETWORK}`,
 } as const
 
 export const deploymentsBench: Bench = {
@@ -43,7 +43,7 @@ export const deploymentsBench: Bench = {
     context.say(`${JSON.stringify(counts)}, ${graph.edges.length} references`)
     const figures: Figure[] = []
     for (const [name, route] of Object.entries(QUESTIONS)) figures.push(await timed(name, () => ask(route)))
-    const drawn = await timed('the whole graph folded, placed and written as SVG', () => {
+    const drawn = await timed('the whole graph, collapsed, laid out and rendered as SVG', () => {
       const picture = pictureOf(graph)
       return svgFile(picture.shapes(placeHere(picture.graph)))
     })
@@ -66,8 +66,8 @@ async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram)
     })`)
   }
   return [
-    await timed('the inspector is loaded until it has the list', opened('/deployments', 'tbody tr')),
-    await timed('the inspector is loaded until it has the picture', opened('/dependencies', 'svg a')),
+    await timed('inspector load, until the list shows', opened('/deployments', 'tbody tr')),
+    await timed('inspector load, until the graph shows', opened('/dependencies', 'svg a')),
   ]
 }
 

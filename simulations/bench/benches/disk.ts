@@ -31,7 +31,7 @@ export async function measureSyncFloor(context: BenchContext): Promise<Measured>
 
 export const diskBench: Bench = {
   name: 'disk',
-  about: 'what a durable write costs here, bare and through the journal',
+  about: 'cost of a durable write, raw and through the journal',
   async run(context) {
     const floor = await measureSyncFloor(context)
     const journal = await benchSqliteJournal(tempDir(context))

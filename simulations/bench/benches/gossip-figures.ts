@@ -31,26 +31,26 @@ export function detectionFigures(
     },
     {
       ...death(lan, detectionGoals('lan', members)),
-      note: `from the crash to the first who calls it dead: mean and p99 of ${lan.runs} seeds (safe: ${safe.runs})`,
+      note: `from the crash until the first member declares it dead: mean and p99 of ${lan.runs} seeds (safe: ${safe.runs})`,
     },
     death(safe, []),
     death(fast, detectionGoals('fast', members)),
     ...[lan, fast].map(row => spreadFigure(of, row, peer)),
     {
-      name: `${of} all know, lan, by serf’s formula`,
+      name: `${of} known to all, lan, by serf’s formula`,
       unit: 'ms',
       ours: { value: lan.spreadMedianMs },
       beside: { name: 'serf, 99.99 %', value: serfSpreadMs(members, SERF_FRACTION) },
     },
     {
-      name: `${of} datagrams of each, lan`,
+      name: `${of} datagrams per member, lan`,
       unit: '/s',
       ours: { value: lan.datagramsPerSecond },
       beside: { name: PEER, value: peer.datagramsPerSecond },
       goals: [{ of: 'value', atMost: 2.1 }],
     },
     {
-      name: `${of} bytes of each, lan`,
+      name: `${of} bytes per member, lan`,
       unit: 'B/s',
       ours: { value: lan.bytesPerSecond },
       beside: { name: PEER, value: peer.bytesPerSecond },
@@ -68,7 +68,7 @@ export function detectionFigures(
 function spreadFigure(of: string, row: DetectionRow, peer: DetectionRow): Figure {
   const goal = SPREAD_GOALS[row.members]
   return {
-    name: `${of} all know a change, ${row.protocol}`,
+    name: `${of} change known to all, ${row.protocol}`,
     unit: 'ms',
     ours: { value: row.spreadMedianMs, p99: row.spreadP99Ms },
     beside: { name: PEER, value: peer.spreadMedianMs, p99: peer.spreadP99Ms },
@@ -106,7 +106,7 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       ours: { value: lifeguard.falseDeaths },
       beside: besideSwim,
       goals: [{ of: 'ratio', atMost: 0.02 }],
-      note: `deaths of members that never stood still, told by anyone; ${lan.runs} runs of each`,
+      note: `members that never stalled but were declared dead by any member, ${lan.runs} runs each`,
     },
     {
       name: 'stalls: false deaths, lan',
@@ -116,26 +116,26 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       goals: [{ of: 'ratio', atMost: 0.01 }],
     },
     {
-      name: 'stalls: of them told by healthy members, lan',
+      name: 'stalls: of which declared by healthy members, lan',
       unit: 'deaths',
       ours: { value: lan.falseDeathsByHealthy },
       beside: { name: 'SWIM, model', value: swim.falseDeathsByHealthy },
       goals: [{ of: 'value', atMost: 0 }],
     },
     {
-      name: 'stalls: first death of one that stands still, lan',
+      name: 'stalls: first death of a stalled member, lan',
       unit: 'ms',
       ours: { value: lan.firstDeadMedianMs, p99: lan.firstDeadP99Ms },
       beside: besideLifeguard(lifeguard.firstDeadMedianMs, lifeguard.firstDeadP99Ms),
       goals: [{ of: 'ratio', atMost: 1 }],
-      note: `in ${lan.detected} runs; Lifeguard, which waits longer, in ${lifeguard.detected}`,
+      note: `in ${lan.detected} runs (Lifeguard, which waits longer: ${lifeguard.detected})`,
     },
     {
-      name: 'stalls: sent by all, lan',
+      name: 'stalls: total traffic, lan',
       unit: 'MB',
       ours: { value: lan.megabytes },
       beside: besideLifeguard(lifeguard.megabytes),
-      note: 'ours are signed: 96 of the 119 bytes of each refutation are its proof',
+      note: 'Konorkestra signs refutations: the signature takes 96 of their 119 bytes',
     },
   ]
 }

@@ -21,7 +21,7 @@ const SIZES: readonly Size[] = [
 
 export const gossipUdpBench: Bench = {
   name: 'gossip-udp',
-  about: `real members, a process each, and as many agents of serf: ${KILLS} kills, traffic, processor`,
+  about: `real members, one process each, compared with as many serf agents: ${KILLS} kills, traffic and CPU`,
   async run(context) {
     const figures: Figure[] = []
     for (const size of SIZES) {
@@ -42,20 +42,22 @@ function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
   })
   const [meanMs, p99Ms] = size.firstMs
   return [
-    time('killed → first says dead', round => round.firstMs, [
+    time('kill → first detection', round => round.firstMs, [
       { of: 'value', atMost: meanMs },
       { of: 'p99', atMost: p99Ms },
       { of: 'ratio', atMost: 0.9 },
     ]),
-    time('then until all say so', round => round.agreementMs, [{ of: 'p99', atMost: size.agreementMs }]),
-    time('joins → all see it', round => round.joinMs, [{ of: 'p99', atMost: size.joinMs }], undefined),
+    time('first detection → all agree', round => round.agreementMs, [
+      { of: 'p99', atMost: size.agreementMs },
+    ]),
+    time('join → seen by all', round => round.joinMs, [{ of: 'p99', atMost: size.joinMs }], undefined),
     ...idleFigures(size, ours, serf),
     {
       name: `${size.members}: declared dead while alive`,
       unit: 'deaths',
       ours: { value: ours.falseDeaths },
       goals: [{ of: 'value', atMost: 0 }],
-      note: `idle and under kills, ${ours.minutes.toFixed(1)} min; serf: ${serf?.falseDeaths ?? 'not there'}`,
+      note: `idle and under kills, ${ours.minutes.toFixed(1)} min (serf: ${serf?.falseDeaths ?? 'not installed'})`,
     },
   ]
 }
@@ -64,7 +66,7 @@ function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefin
   const { idle } = ours
   if (idle === undefined) return []
   const rate = (what: string, unit: Figure['unit'], pick: (rate: Rate) => number, goals: Goal[]): Figure => ({
-    name: `${members}: ${what}, each, idle`,
+    name: `${members}: ${what}, per member, idle`,
     unit,
     ours: { value: pick(idle) },
     ...besideOf(serf, side => ({ value: side.idle === undefined ? Number.NaN : pick(side.idle) })),
@@ -72,8 +74,8 @@ function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefin
   })
   return [
     rate('datagrams sent', '/s', ({ datagrams }) => datagrams, [{ of: 'value', atMost: 2.2 }]),
-    rate('kB sent a second', 'kB', ({ bytes }) => bytes / 1_000, [{ of: 'ratio', atMost: 1 }]),
-    rate('of one processor', '%', ({ cpu }) => cpu * 100, [{ of: 'value', atMost: 1 }]),
+    rate('kB sent per second', 'kB', ({ bytes }) => bytes / 1_000, [{ of: 'ratio', atMost: 1 }]),
+    rate('share of one CPU', '%', ({ cpu }) => cpu * 100, [{ of: 'value', atMost: 1 }]),
   ]
 }
 

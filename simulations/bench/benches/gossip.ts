@@ -28,7 +28,7 @@ export const gossipBench: Bench = {
 
 export const gossipStallsBench: Bench = {
   name: 'gossip-stalls',
-  about: 'members that stand still, by the grid of the Lifeguard paper, on virtual time',
+  about: 'stalled members, with the parameter grid of the Lifeguard paper, on virtual time',
   async run(context) {
     const swim = await measureMode(context, 'swim')
     const lifeguard = await measureMode(context, 'lifeguard')
@@ -38,13 +38,13 @@ export const gossipStallsBench: Bench = {
 
 export const gossipLossBench: Bench = {
   name: 'gossip-loss',
-  about: '10,000 node-hours of virtual time with one datagram of twenty lost',
+  about: '10,000 node-hours of virtual time with 5% datagram loss',
   run: async context => [await measureLoss(context, 0.05, 0)],
 }
 
 export const gossipLargeBench: Bench = {
   name: 'gossip-large',
-  about: 'the same with 10,000 members, and with a quarter of all datagrams lost: about half an hour',
+  about: 'the same with 10,000 members, and with 25% datagram loss (takes about half an hour)',
   isOnlyByName: true,
   run: async context => [...(await measureSize(context, ...LARGE)), await measureLoss(context, 0.25, 1)],
 }
@@ -87,6 +87,6 @@ async function measureLoss(context: BenchContext, loss: number, deathsMax: numbe
     unit: 'deaths',
     ours: { value: runs.reduce((sum, run) => sum + run.falseDeaths, 0) },
     goals: [{ of: 'value', atMost: deathsMax }],
-    note: `each member called another suspect ${(suspicions / nodeHours).toFixed(2)} times an hour, and was refuted`,
+    note: `each member raised ${(suspicions / nodeHours).toFixed(2)} refuted suspicions per hour`,
   }
 }

@@ -26,7 +26,7 @@ interface Fleet {
 
 export const growthBench: Bench = {
   name: 'growth',
-  about: `processor time of centrals with ${FEW}, ${MANY} and ${MOST} groups: a write to one, a change of a set that all layer`,
+  about: `central's CPU time with ${FEW}, ${MANY} and ${MOST} groups: a write to one group, and a change to a ConfigSet that all groups use`,
   async run(context) {
     const fleets = [await startFleet(context, FEW), await startFleet(context, MANY)]
     const [few, many] = await mediansOf(fleets, writeToOneGroup)
@@ -55,8 +55,8 @@ function wideFigures(wide: Spent, widest: Spent): Figure[] {
     goals: [{ of: 'ratio', atMost: (1.5 * MOST) / MANY }],
   })
   return [
-    figure(`a change of a set that ${MOST} groups layer, until its job has ended`, 'totalMs'),
-    figure('the longest that it holds up others', 'longestMs'),
+    figure(`a change to a ConfigSet that ${MOST} groups use, until its job finishes`, 'totalMs'),
+    figure('longest blocking time for other requests', 'longestMs'),
   ]
 }
 

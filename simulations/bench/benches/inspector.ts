@@ -21,7 +21,7 @@ const ROUNDS = 25
 
 export const inspectorBench: Bench = {
   name: 'inspector',
-  about: `how soon a click in the inspector is answered, and what its page keeps, with ${NODES} nodes`,
+  about: `inspector response time and memory use with ${NODES} nodes`,
   isOnlyByName: true,
   async run(context) {
     const dataDir = tempDir(context)
@@ -50,24 +50,24 @@ export const inspectorBench: Bench = {
       }
       heaps.push(await heldBytes())
       const heldMb = ((heaps.at(-1) ?? 0) / 1e6).toFixed(1)
-      context.say(`round ${round + 1}: ${took.join(', ')} ms; the page holds ${heldMb} MB`)
+      context.say(`round ${round + 1}: ${took.join(', ')} ms, page memory ${heldMb} MB`)
     }
     const note = `${NODES} nodes, ${events} events in the journal`
     return [
       {
-        name: 'a click until its page is painted, median',
+        name: 'click → page painted, median',
         unit: 'ms',
         ours: { value: quantile(clicks, 0.5) },
         note,
       },
       {
-        name: 'a click until its page is painted, 95 of 100',
+        name: 'click → page painted, p95',
         unit: 'ms',
         ours: { value: quantile(clicks, 0.95) },
         note,
       },
       ...[1, Math.ceil(ROUNDS / 2), ROUNDS].map(rounds => ({
-        name: `memory that the page holds after ${rounds} rounds through all sections`,
+        name: `page memory after ${rounds} rounds through all sections`,
         unit: 'MB' as const,
         ours: { value: (heaps[rounds - 1] ?? 0) / 1e6 },
       })),

@@ -3,7 +3,8 @@ import type { Bench } from '../bench.ts'
 
 export const kernelBench: Bench = {
   name: 'kernel',
-  about: 'the fold: a group of 1,000 nodes takes four revisions, every node reporting each phase of each',
+  about:
+    'state machine throughput: four revisions for a group of 1,000 nodes, with every node reporting every phase',
   async run() {
     const { foldPerSecond, replayPerSecond, transitions, records } = await benchKernel()
     return [
@@ -12,7 +13,7 @@ export const kernelBench: Bench = {
         unit: '/s',
         ours: { value: foldPerSecond },
         goals: [{ of: 'value', atLeast: 150_000 }],
-        note: `one step of one actor; ${transitions} of them in ${records} records; the best of several runs`,
+        note: `one step of one actor, ${transitions} steps in ${records} records, best of several runs`,
       },
       {
         name: 'replayed transitions, outputs compared, state hashed',

@@ -23,8 +23,7 @@ interface Subject {
 
 export const languagesBench: Bench = {
   name: 'languages',
-  about:
-    'the SDKs of all languages side by side: a read, a change until the listener has it, what connects leave behind',
+  about: 'all SDKs compared: read time, change latency to a listener, and resource leaks after reconnects',
   isOnlyByName: true,
   async run(context) {
     const { subjects, http } = await startSubjects(context)
@@ -68,7 +67,7 @@ async function changeOnce(http: HttpClient, subjects: readonly Subject[], turn: 
   const value = `turn-${turn}`
   const heard = subjects.map(async ({ program, heardMs }) => {
     const { text, atMs } = await program.askTimed('hear')
-    if (text !== value) throw new Error(`awaited ${value}, heard ${text}`)
+    if (text !== value) throw new Error(`expected ${value}, received ${text}`)
     if (turn >= 0) heardMs.push(atMs - startMs)
   })
   const startMs = performance.now()
@@ -89,7 +88,7 @@ async function leftovers(context: BenchContext, { name, program }: Subject): Pro
   )
   return [
     { name: `${name}: connect and close`, unit: 'ms', ours: { value: eachMs } },
-    { name: `${name}: threads and open files left`, unit: '', ours: { value: after.sum - before.sum } },
+    { name: `${name}: leaked threads and open files`, unit: '', ours: { value: after.sum - before.sum } },
   ]
 }
 

@@ -8,7 +8,7 @@ const REPLICAS = 3
 
 export const logBench: Bench = {
   name: 'log',
-  about: `appends to a journal on ${REPLICAS} servers of NATS that sync each, in turns with the bare client`,
+  about: `journal appends on ${REPLICAS} NATS servers that sync every write, alternating with the plain NATS client`,
   async run(context) {
     const { path, missing } = await needSystemProgram('nats-server')
     if (path === undefined) {

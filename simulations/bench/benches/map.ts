@@ -11,7 +11,7 @@ const ROUNDS = 7
 
 export const mapBench: Bench = {
   name: 'map',
-  about: `how soon the inspector shows ${NODES} nodes as a map, and central tells how their rollout went`,
+  about: `time to render a map of ${NODES} nodes in the inspector, and to return their rollout timeline`,
   isOnlyByName: true,
   async run(context) {
     const { path } = await needSystemProgram('chromium')
@@ -35,16 +35,16 @@ export const mapBench: Bench = {
       await page.getByRole('heading', { name: 'Policies', level: 1 }).waitFor()
     }
     context.say(`the map after ${maps.map(ms => ms.toFixed(0)).join(', ')} ms`)
-    const note = `${NODES} nodes, half of which the rollout has reached`
+    const note = `${NODES} nodes, with the rollout at 50%`
     return [
       {
-        name: 'a click on Nodes until the map is painted, median',
+        name: 'click on Nodes → map painted, median',
         unit: 'ms',
         ours: { value: quantile(maps, 0.5) },
         note,
       },
       {
-        name: 'the course of the rollout, the first time that it is asked for',
+        name: 'rollout timeline, first request',
         unit: 'ms',
         ours: { value: courseMs },
         note,

@@ -10,7 +10,7 @@ const ETCD_GETS = 3_000
 
 export const readsBench: Bench = {
   name: 'reads',
-  about: 'a process reads a value: from its snapshot, over the socket of its agent',
+  about: 'time for a process to read a value from its snapshot and over the agent socket',
   async run(context) {
     const etcd = await startEtcd(context)
     const before = etcd === undefined ? [] : await etcdGetsUs(etcd)
@@ -31,7 +31,7 @@ export const readsBench: Bench = {
         unit: 'µs',
         ours: { value: sdkGetMicroseconds.p50, p99: sdkGetMicroseconds.p99 },
         goals: [{ of: 'p99', atMost: 5 }],
-        note: 'each call timed by itself, the clock included',
+        note: 'each call timed separately, including clock overhead',
       },
       {
         name: 'socket get',

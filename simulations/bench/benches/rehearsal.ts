@@ -41,7 +41,7 @@ function lineOf({ trial, report, outcome }: Played): string {
     alike === undefined
       ? `in no run: ${JSON.stringify(report.ends)}`
       : `in ${Math.round(alike.share * 100)} % of the runs, after ${seconds(alike.times.min)} to ${seconds(alike.times.max)} s`
-  return `${contains(report, outcome) ? 'in ' : 'OUT'} ${trial.policy.uses}, ${trial.name}: ${real}; so ${said}`
+  return `${contains(report, outcome) ? 'in ' : 'OUT'} ${trial.policy.uses}, ${trial.name}: ${real}, predicted ${said}`
 }
 
 function figuresOf(all: readonly Played[], loads: readonly number[]): readonly Figure[] {
@@ -56,36 +56,40 @@ function figuresOf(all: readonly Played[], loads: readonly number[]): readonly F
   const shares = alike.map(({ share }) => share * 100)
   return [
     {
-      name: `of ${all.length} outcomes, contained in their prediction`,
+      name: `outcomes within their prediction, of ${all.length}`,
       unit: '',
       ours: { value: count(contains) },
       goals: [{ of: 'value', atLeast: CONTAINED_MIN }],
       note: `${SEEDS} runs each, ${SLACK_MS} ms of slack on either side`,
     },
-    { name: 'among the middle 80 % of its times', unit: '', ours: { value: count(isTypical) } },
     {
-      name: `of ${crossed.length} predictions for other faults, containing it`,
+      name: 'outcomes within the middle 80% of predicted times',
+      unit: '',
+      ours: { value: count(isTypical) },
+    },
+    {
+      name: `predictions for other faults that also contain the outcome, of ${crossed.length}`,
       unit: '',
       ours: { value: crossed.filter(Boolean).length },
-      note: 'each outcome beside the other predictions for its policy',
+      note: 'each outcome compared with the other predictions for its policy',
     },
     {
       name: 'runs that ended as the real rollout did',
       unit: '%',
       ours: { value: quantile(shares, 0.5) },
-      note: `the median; at least ${Math.round(Math.min(...shares))} %`,
+      note: `median, with a minimum of ${Math.round(Math.min(...shares))}%`,
     },
     {
       name: 'width of a prediction, slack included',
       unit: 'ms',
       ours: { value: quantile(widthsMs, 0.5) },
-      note: `the median; from ${Math.round(Math.min(...widthsMs))} to ${Math.round(Math.max(...widthsMs))} ms`,
+      note: `median, with a range of ${Math.round(Math.min(...widthsMs))} to ${Math.round(Math.max(...widthsMs))} ms`,
     },
     {
-      name: 'load of the machine meanwhile',
+      name: 'machine load during the benchmark',
       unit: '',
       ours: { value: quantile(loads, 0.5) },
-      note: `the median; at most ${Math.max(...loads).toFixed(1)}`,
+      note: `median, with a maximum of ${Math.max(...loads).toFixed(1)}`,
     },
   ]
 }

@@ -29,8 +29,7 @@ const MANY_NODES = 10_000
 
 export const simulatorBench: Bench = {
   name: 'simulator',
-  about:
-    'runs of the whole cluster on virtual time, and a rehearsal with 10,000 nodes; processor time, one core',
+  about: 'CPU time on one core for whole-cluster simulations and a rehearsal with 10,000 nodes',
   async run(context) {
     const figures: Figure[] = []
     for (const gossip of ['off', 'lan'] as const) {
@@ -61,7 +60,7 @@ async function measureLarge(gossip: 'off' | 'lan'): Promise<Figure[]> {
       unit: '/s',
       ours: { value: (value.events / cpuMs) * 1_000 },
       goals: [{ of: 'value', atLeast: 50_000 }],
-      note: `${value.events} events, ${value.commits} commits; begin, checkers and all in the time`,
+      note: `${value.events} events, ${value.commits} commits, including setup and invariant checks`,
     },
   ]
 }
@@ -105,7 +104,7 @@ async function measureRehearsal(): Promise<Figure> {
 
 /** A run that broke a promise, or showed nothing, says nothing about speed. */
 function mustBeGood({ violations: [violation], commits }: SimulationResult): void {
-  if (violation !== undefined) throw new Error(`promise ${violation.promise}: ${violation.what}`)
+  if (violation !== undefined) throw new Error(`invariant ${violation.promise}: ${violation.what}`)
   if (commits === 0) throw new Error('nothing was committed')
 }
 

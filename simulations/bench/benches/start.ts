@@ -25,7 +25,7 @@ const PLAIN_NODE = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined }
 
 export const startBench: Bench = {
   name: 'start',
-  about: 'an agent starts while central is down, until a process is served what was applied last',
+  about: 'time from agent start until it serves the last applied revision, while central is down',
   async run(context) {
     const central = await startCentralProgram(context)
     await applyManifests(central.http, groupManifests(GROUP, '/bench/start', { uses: 'eventual', with: {} }))
@@ -47,7 +47,7 @@ export const startBench: Bench = {
         ours: spreadOf(startsMs),
         beside: { name: 'node with an empty program', ...spreadOf(bareMs) },
         goals: [{ of: 'ratio', atMost: 2.5 }],
-        note: `central down; p99 is the slowest of ${STARTS}`,
+        note: `central is down, and p99 is the slowest of ${STARTS} starts`,
       },
     ]
   },

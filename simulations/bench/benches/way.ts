@@ -22,7 +22,7 @@ const IDLE_MS = 30_000
 
 export const wayBench: Bench = {
   name: 'way',
-  about: 'how much code a reader meets who follows one PATCH through central, an agent and a process',
+  about: 'amount of code that one PATCH runs in central, an agent and a process',
   isOnlyByName: true,
   async run(context) {
     const { http, program } = await startCentralProgram(context, { main: COVERED })
@@ -49,7 +49,7 @@ export const wayBench: Bench = {
     const files = [...new Set(functions.map(name => name.split(' ')[0] ?? ''))].sort()
     for (const file of files) context.say(file)
     return [
-      { name: 'files with a part in one change', unit: '', ours: { value: files.length } },
+      { name: 'files involved in one change', unit: '', ours: { value: files.length } },
       { name: 'functions', unit: '', ours: { value: functions.length } },
     ]
   },

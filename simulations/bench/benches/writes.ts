@@ -56,7 +56,7 @@ interface Server {
 
 export const writesBench: Bench = {
   name: 'writes',
-  about: `accepted jobs a second (PUT of 256 bytes, 202 when durable) and etcd puts, ${ROUNDS} rounds of each in turn`,
+  about: `accepted jobs per second (PUT of 256 bytes, 202 when durable) and etcd puts, ${ROUNDS} alternating rounds of each`,
   async run(context) {
     const floor = await measureSyncFloor(context)
     const central = await startCentralProgram(context, { connections: CLIENTS_MAX })
@@ -121,8 +121,13 @@ async function measureCase(
   return [
     { name: `accepted jobs, ${name}`, unit: '/s', ours: ours.perSecond, ...beside('perSecond'), goals },
     { name: `until accepted, ${name}`, unit: 'ms', ours: ours.latencyMs, ...beside('latencyMs') },
-    { name: `central's processor for a job, ${name}`, unit: 'ms', ours: { value: usedMs / ours.writes } },
-    { name: `Node that only syncs, ${name}`, unit: '/s', ours: bare.perSecond, ...beside('perSecond') },
+    { name: `central's CPU time per job, ${name}`, unit: 'ms', ours: { value: usedMs / ours.writes } },
+    {
+      name: `Node.js server that only syncs, ${name}`,
+      unit: '/s',
+      ours: bare.perSecond,
+      ...beside('perSecond'),
+    },
   ]
 }
 

@@ -50,7 +50,7 @@ class CrowdAgent implements LinkHandler {
       case 'pong':
         return this.#heartbeat?.pong(message.n)
       case 'refused':
-        throw new Error(`${this.#name} was refused: ${message.code} ${message.message}`)
+        throw new Error(`${this.#name} was rejected: ${message.code} ${message.message}`)
       default:
     }
   }

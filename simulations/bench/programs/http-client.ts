@@ -68,7 +68,8 @@ export function followEvents(
   return new Promise((resolve, reject) => {
     const headers = { 'x-api-key': apiKey, accept: 'text/event-stream' }
     const asked = get(`${url}/api/v1/events`, { headers }, answer => {
-      if (answer.statusCode !== 200) return reject(new Error(`events answered ${answer.statusCode}`))
+      if (answer.statusCode !== 200)
+        return reject(new Error(`the event stream returned ${answer.statusCode}`))
       let rest = ''
       answer.setEncoding('utf8').on('data', (text: string) => {
         const frames = (rest + text).split('\n\n')

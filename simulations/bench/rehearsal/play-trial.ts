@@ -48,7 +48,7 @@ export async function playTrial(
   const entries = { ...calm, rejectPercent, loop: strikes.find(isLoop), isChanged: true }
   const change = { apiVersion: 'konorkestra/v1', ...setOf(entries) }
   const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
-  const struck = strikes.flatMap(strike => ['--strike', strikeText(strike)])
+  const struck = strikes.flatMap(strike => ['--inject', strikeText(strike)])
   const report = await rehearse(context, cluster, change, [...flags, ...struck])
   // A rehearsal begins with a central that has led for long. One that has just started lets no deadline pass.
   const gossip = expectStatus(await cluster.http.send('GET', '/api/v1/gossip'), 200) as GossipView
@@ -143,7 +143,7 @@ function victimOf({ central, agents, programs }: RealCluster, strike: Strike): M
   }
   const victim = victims[kind]
   if (victim === undefined)
-    throw new Error(`${strikeText(strike)} cannot be done to processes of one machine`)
+    throw new Error(`cannot inject ${strikeText(strike)} into processes on one machine`)
   return victim
 }
 

@@ -91,7 +91,7 @@ const TROUBLES: readonly Draw<Trouble>[] = [
   },
   random => {
     const deadProgram = pick(random, NODES)
-    return { name: `the process on ${deadProgram} is dead already`, deadProgram }
+    return { name: `the process on ${deadProgram} is already dead`, deadProgram }
   },
 ]
 
@@ -105,7 +105,7 @@ export function drawTrials(seed: string, count: number): readonly Trial[] {
 }
 
 function struck(strike: Strike): Trouble {
-  return { name: `--strike ${strikeText(strike)}`, strikes: [strike] }
+  return { name: `--inject ${strikeText(strike)}`, strikes: [strike] }
 }
 
 function pick<T>(random: SeededRandom, list: readonly T[]): T {

@@ -43,7 +43,7 @@ test('a rehearsal plays the cluster as the journal knows it, and changes nothing
   t.like(JSON.parse(well.out), { schema: 1, runs: 3, shares: { committed: 1 }, identity: { nodes: 1 } })
 
   t.like(JSON.parse(well.out), { scene: { away: { count: 0 } } })
-  t.regex(well.out, /no process reports in payments: --reject and --slow cannot strike there/)
+  t.regex(well.out, /no process reports in payments: --reject and --slow have no effect there/)
 
   // A node that says farewell is not counted any more; one that vanished is missed.
   await node.kill()
@@ -65,7 +65,7 @@ test('a rehearsal plays the cluster as the journal knows it, and changes nothing
   t.false(gate.out.includes('s3cret-value'))
   t.deepEqual(await declared(), before)
   const { out } = await konor(REHEARSE)
-  t.regex(out, /^changes: payments, at \/teams\/payments\naway: n7$/m)
+  t.regex(out, /^changes: payments, at \/teams\/payments\noffline: n7$/m)
   const struck = await konor([...REHEARSE, '--reject', '60%', '--max-rollback', '5%'])
   t.is(struck.code, 2)
   t.regex(struck.err, /KONOR_REHEARSAL_NO_PROCESS/)

@@ -43,7 +43,7 @@ export async function rehearseAtCentral(
     }
     await cancelling.catch(() => undefined)
     if (!timeout.aborted) throw error
-    throw new KonorError('KONOR_CLI_TIMED_OUT', `the rehearsal ${started.id} took too long`, { cause: error })
+    throw new KonorError('KONOR_CLI_TIMED_OUT', `rehearsal ${started.id} timed out`, { cause: error })
   }
 }
 
@@ -60,11 +60,11 @@ async function follow(
       if (event === 'ended') return view
       onProgress(view)
     }
-  throw new KonorError('KONOR_CLI_UNREACHABLE', 'the central ended the stream before the rehearsal had ended')
+  throw new KonorError('KONOR_CLI_UNREACHABLE', 'central closed the stream before the rehearsal finished')
 }
 
 function reportOf({ report, error, state, runs, wanted }: RehearsalView): RehearsalReport {
   if (report !== undefined && state === 'done') return report
   const what = error?.message ?? `it was ${state} after ${runs} of ${wanted} runs`
-  throw new KonorError('KONOR_REHEARSAL_WORKER', `no whole rehearsal: ${what}`)
+  throw new KonorError('KONOR_REHEARSAL_WORKER', `the rehearsal did not finish: ${what}`)
 }

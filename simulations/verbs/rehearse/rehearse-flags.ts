@@ -24,6 +24,8 @@ export interface RehearseFlags {
   readonly processes?: string
   readonly policy?: string
   readonly faults?: string
+  readonly inject?: readonly string[]
+  /** Deprecated name of `inject`. */
   readonly strike?: readonly string[]
   readonly reject?: string
   readonly slow?: string
@@ -65,8 +67,8 @@ export function readRehearseFlags(flags: RehearseFlags): RehearseWish {
   const count = integer('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
   const slow = quantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
   if (slow.quantile !== 0.99) throw usage('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
-  const strikes = (flags.strike ?? []).map(strike)
-  if (strikes.length > STRIKES_MAX) throw usage('--strike', `at most ${STRIKES_MAX}`, String(strikes.length))
+  const strikes = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(strike)
+  if (strikes.length > STRIKES_MAX) throw usage('--inject', `at most ${STRIKES_MAX}`, String(strikes.length))
   return {
     seeds: seed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [seed],
     isStory: seed !== undefined,
@@ -87,7 +89,7 @@ function refuseOfflineFlags({ nodes, processes, policy, jobs }: RehearseFlags): 
   if (nodes !== undefined) return
   const given = Object.entries({ processes, policy, jobs }).find(([, value]) => value !== undefined)
   if (given === undefined) return
-  const message = `--${given[0]} is for rehearsals offline: give --nodes as well`
+  const message = `--${given[0]} applies only to offline rehearsals: add --nodes`
   throw new KonorError('KONOR_CLI_USAGE', message)
 }
 
@@ -114,16 +116,16 @@ function strike(text: string): Strike {
   const [, name, node, at = '', lasts = ''] =
     /^([a-z-]+)(?:=([^,]+))?,at=([^,]+),for=([^,]+)$/.exec(text) ?? []
   if (name === undefined)
-    throw usage('--strike', 'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m', text)
+    throw usage('--inject', 'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m', text)
   const kind = STRIKE_KINDS.find(known => known === name)
-  if (kind === undefined) throw usage('--strike', STRIKE_KINDS.join(', '), name)
+  if (kind === undefined) throw usage('--inject', STRIKE_KINDS.join(', '), name)
   return { kind, ...(node === undefined ? {} : { node }), atMs: strikeMs(at), forMs: strikeMs(lasts) }
 }
 
 function strikeMs(text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined && ms <= REHEARSAL_HORIZON_MS) return ms
-  throw usage('--strike', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
+  throw usage('--inject', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
 }
 
 function integer(flag: string, text: string, least: number, most: number): number {
@@ -135,7 +137,7 @@ function integer(flag: string, text: string, least: number, most: number): numbe
 /** `5%`, as 0.05. */
 function share(flag: string, text: string): number {
   const [, percent] = /^([0-9]+(?:\.[0-9]+)?)%$/.exec(text) ?? []
-  if (percent === undefined || Number(percent) > 100) throw usage(flag, 'a share such as 5%', text)
+  if (percent === undefined || Number(percent) > 100) throw usage(flag, 'a percentage such as 5%', text)
   return Number(percent) / 100
 }
 

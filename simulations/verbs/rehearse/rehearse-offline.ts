@@ -52,7 +52,7 @@ export async function rehearseOffline(
   })
   const areLabelled = made.topology.nodes.some(({ labels }) => labels !== undefined)
   const notes = [
-    ...(areLabelled ? ['some nodes have the labels that the policies ask for'] : []),
+    ...(areLabelled ? ['some generated nodes have the labels that the policies select'] : []),
     ...takenAsGiven(spec),
     ...processNotes(spec),
   ]

@@ -42,17 +42,17 @@ test('rehearse plays a change offline and answers with its identity first', asyn
 
 test('a strike replaces the random faults, and one that is misspelt or would hit nothing is refused', async t => {
   const home = homeWithChange(t)
-  const struck = (strike: string) => runKonor(home, [...OFFLINE, '--policy', 'strong', '--strike', strike])
+  const struck = (strike: string) => runKonor(home, [...OFFLINE, '--policy', 'strong', '--inject', strike])
   const { out } = await struck('node-lost=n2,at=0s,for=1h')
-  t.regex(out, /faults=none strike=node-lost=n2,at=0s,for=3600s /)
+  t.regex(out, /faults=none inject=node-lost=n2,at=0s,for=3600s /)
   t.regex(out, /rolled-back in 4 runs: stage-timeout .*, after 10\.0m\n +4 × n2 is offline/)
   const refusals = {
     'node-lost=n2': /expected KIND=NODE,at=DURATION,for=DURATION/,
     'flood=n2,at=0s,for=1s': /expected agent-restart, .*got "flood"/,
     'node-lost=n2,at=soon,for=1s': /expected a duration .*got "soon"/,
     'node-lost=n7,at=0s,for=1s': /has a node n7/,
-    'node-lost,at=0s,for=1s': /name the node/,
-    'central-crash=n1,at=0s,for=1s': /takes no node/,
+    'node-lost,at=0s,for=1s': /specify the node/,
+    'central-crash=n1,at=0s,for=1s': /does not accept a node/,
   }
   for (const [strike, words] of Object.entries(refusals)) {
     const { code, err } = await struck(strike)
@@ -135,14 +135,14 @@ test('flags that say nothing that can be played are refused with what was expect
   const refusals: readonly (readonly [readonly string[], RegExp])[] = [
     [['--faults', 'some'], /--faults: expected none, light, heavy, swarm/],
     [['--max-time', 'p99=soon'], /--max-time: expected pNN=DURATION/],
-    [['--reject', '2'], /--reject: expected a share such as 5%/],
+    [['--reject', '2'], /--reject: expected a percentage such as 5%/],
     [['--nodes', '10001'], /--nodes: expected a number from 1 to 10000/],
     [['--nodes', 'many'], /--nodes: expected a number/],
     [
       ['--processes', '0', '--reject', '60%'],
       /KONOR_REHEARSAL_NO_PROCESS: no process reports in payments-prod/,
     ],
-    [['--processes', '0', '--slow', 'p99=9s'], /would strike nobody[^]*next: [^]*--processes 1/],
+    [['--processes', '0', '--slow', 'p99=9s'], /would have no effect[^]*next: [^]*--processes 1/],
     [['--policy', 'nobody'], /the policy nobody is not in the manifests/],
   ]
   for (const [flags, expected] of refusals) {

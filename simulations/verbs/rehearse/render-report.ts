@@ -18,7 +18,7 @@ export function renderIdentity(identity: RehearsalIdentity): string {
   const { version, seeds, nodes, groups, faults, strikes = [], rejectShare, slowP99Ms, digest } = identity
   const [first, last] = seeds
   const range = first === last ? `seed ${first}` : `seeds ${first}..${last}`
-  const struck = strikes.map(strike => ` strike=${strike}`).join('')
+  const struck = strikes.map(strike => ` inject=${strike}`).join('')
   const model = `faults=${faults}${struck} reject=${percent(rejectShare)} slow=p99=${duration(slowP99Ms)}`
   return `rehearsal ${digest.slice(0, 12)}: konor ${version}, ${range}, nodes=${nodes} groups=${groups} ${model}`
 }
@@ -40,9 +40,9 @@ function renderHead({ identity, scene, notes, runs, wanted }: RehearsalReport): 
   return [
     renderIdentity(identity),
     `changes: ${changes.join(', at ')}`,
-    ...(away.count === 0 ? [] : [`away: ${namesOf(away)}`]),
+    ...(away.count === 0 ? [] : [`offline: ${namesOf(away)}`]),
     ...notes.map(note => `note: ${note}`),
-    ...(runs < wanted ? [`stopped after ${runs} of ${wanted}`] : []),
+    ...(runs < wanted ? [`stopped after ${runs} of ${wanted} runs`] : []),
   ].join('\n')
 }
 
@@ -85,7 +85,7 @@ function renderRejected({ mean, maxCommitted, worst }: RehearsalReport['rejected
   const { nodes, of, group, end } = worst
   const most = `rejected by      worst ${nodes} of ${of} nodes of ${group}, mean ${percent(mean)}`
   if (end === 'committed') return `${most}, in runs that committed`
-  return `${most}; in runs that committed worst ${percent(maxCommitted)}`
+  return `${most} (worst committed run: ${percent(maxCommitted)})`
 }
 
 function renderReasons({ reasons }: RehearsalReport): string {
@@ -115,7 +115,7 @@ function renderWorst({ worst }: RehearsalReport): string {
   const shown = story.slice(0, STORY_LINES_SHOWN)
   const more = story.length - shown.length
   const rest = more > 0 ? [`      ... ${more} more lines: --seed ${worst.seed}`] : []
-  return [`the worst run, seed ${worst.seed}: ${verdictOf(worst)}`, ...shown, ...rest].join('\n')
+  return [`worst run, seed ${worst.seed}: ${verdictOf(worst)}`, ...shown, ...rest].join('\n')
 }
 
 function verdictOf(outcome: RehearsalOutcome): string {
@@ -124,11 +124,11 @@ function verdictOf(outcome: RehearsalOutcome): string {
     const but =
       rejected === null
         ? ''
-        : `; but ${rejected.nodes} of ${rejected.of} nodes of ${rejected.group} rejected it (${percent(shareRejected(outcome))})`
+        : `, but ${rejected.nodes} of ${rejected.of} nodes of ${rejected.group} rejected it (${percent(shareRejected(outcome))})`
     return `committed after ${duration(commitMs ?? endMs)}${but}`
   }
   const why = because === null ? (reason ?? '') : `${reason}, because ${because}`
-  const blast = blastRadius > 0 ? `; ${percent(blastRadius)} of the nodes had run it` : ''
+  const blast = blastRadius > 0 ? ` (blast radius ${percent(blastRadius)})` : ''
   return `${end} after ${duration(endMs)}: ${why}${blast}`
 }
 

@@ -61,8 +61,8 @@ async function playInThread(spec: RehearsalSpec, queue: number[], options: PlayO
 }
 
 function lost(seed: number | undefined, cause: unknown): KonorError {
-  const why = cause instanceof Error ? cause.message : 'its thread ended'
-  const what = seed === undefined ? 'the cluster could not be built' : `seed ${seed} could not be played`
+  const why = cause instanceof Error ? cause.message : 'the worker thread exited'
+  const what = seed === undefined ? 'cannot build the simulated cluster' : `cannot run seed ${seed}`
   const details = seed === undefined ? {} : { seed }
   return new KonorError('KONOR_REHEARSAL_WORKER', `${what}: ${why}`, { cause, details })
 }

@@ -19,7 +19,7 @@ export const simulateCaught: typeof simulate = async (...args): Promise<Simulati
     // Node tells of them when the microtasks are done.
     await turn()
     const told = new Set(strays.map(textOf))
-    const violations = [...told].map(text => ({ promise: 0, what: `nobody caught ${text}` }))
+    const violations = [...told].map(text => ({ promise: 0, what: `uncaught ${text}` }))
     return violations.length === 0 ? result : { ...result, violations: [...violations, ...result.violations] }
   } finally {
     process.off('unhandledRejection', catchOne)

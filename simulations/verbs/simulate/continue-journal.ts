@@ -84,9 +84,9 @@ function headOf(
   const seeds = from === to ? `seed ${from}` : `seeds ${from}..${to}`
   return [
     `from record ${fork.seq}  ${seeds}  faults ${faults}  commit ${programCommit()}`,
-    `stand-ins, whose processes take what they get: ${namesOf(present)}` +
-      (away.length === 0 ? '' : `; away, as they were: ${namesOf(away)}`),
-    open.length === 0 ? 'no job is open there' : `open there: ${open.map(id => `job ${id}`).join(', ')}`,
+    `simulated nodes (their processes accept every revision): ${namesOf(present)}` +
+      (away.length === 0 ? '' : `\noffline nodes: ${namesOf(away)}`),
+    open.length === 0 ? 'no open jobs' : `open jobs: ${open.join(', ')}`,
     '',
   ].join('\n')
 }
@@ -122,7 +122,8 @@ function fatesOf(runs: readonly Continued[]): string {
       .map(([fate, times]) => `  ${runs.length === 1 ? '' : `${times} of ${runs.length}: `}${fate}`),
   ])
   const broken = runs.filter(({ violations }) => violations.length > 0).length
-  const verdict = broken === 0 ? 'kept every promise' : `${broken} of ${runs.length} runs broke a promise`
+  const verdict =
+    broken === 0 ? 'all invariants held' : `${broken} of ${runs.length} runs violated an invariant`
   return `\n${[...lines, verdict].join('\n')}\n`
 }
 

@@ -25,7 +25,7 @@ export interface SimulateFlags {
   readonly set?: readonly string[]
   readonly only?: string
   readonly shrink?: boolean
-  readonly story?: boolean
+  readonly trace?: boolean
 }
 
 /** Which seeds: both ends included. */
@@ -36,15 +36,15 @@ export interface SeedRange {
 
 /** The seeds that are asked for; undefined when none are named. */
 export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
-  if (seed !== undefined && seeds !== undefined) throw usage('give --seed or --seeds, not both')
+  if (seed !== undefined && seeds !== undefined) throw usage('specify --seed or --seeds, not both')
   if (seed !== undefined) return { from: seedOf(seed), to: seedOf(seed) }
   if (seeds === undefined) return undefined
   const [from = '', to, ...more] = seeds.split('..')
   if (to === undefined || more.length > 0)
     throw usage(`--seeds: expected A..B, such as 1..100, got ${JSON.stringify(seeds)}`)
   const range = { from: seedOf(from), to: seedOf(to) }
-  if (range.to < range.from) throw usage(`--seeds: the first must not be above the last, got ${seeds}`)
-  if (range.to - range.from >= SEEDS_MAX) throw usage(`--seeds: at most ${SEEDS_MAX} at once, got ${seeds}`)
+  if (range.to < range.from) throw usage(`--seeds: the first seed must not exceed the last, got ${seeds}`)
+  if (range.to - range.from >= SEEDS_MAX) throw usage(`--seeds: at most ${SEEDS_MAX} seeds, got ${seeds}`)
   return range
 }
 
@@ -52,7 +52,7 @@ export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
 export function givenOptions({ set = [], only }: SimulateFlags): Partial<SimulationOptions> {
   const parts = set.map(text => {
     const option = readOption(text)
-    if (option === undefined) throw usage(`--set: ${JSON.stringify(text)} cannot be set${whatIsKnown(text)}`)
+    if (option === undefined) throw usage(`--set: cannot set ${JSON.stringify(text)}${whatIsKnown(text)}`)
     return option
   })
   const chosen = only === undefined ? {} : { only: only === 'none' ? [] : only.split(',') }
@@ -63,15 +63,16 @@ export function givenOptions({ set = [], only }: SimulateFlags): Partial<Simulat
 function whatIsKnown(text: string): string {
   const name = text.split('=')[0] ?? ''
   const range = rangeOf(name)
-  if (range !== undefined) return `: ${name} is a whole number from ${range.least} to ${range.most}`
+  if (range !== undefined) return `: ${name} must be an integer from ${range.least} to ${range.most}`
   const known = KINDS.get(name)
   return known === undefined
-    ? ': the first line of a run shows them all'
-    : `: join some of ${known.join(', ')} with +, or say none`
+    ? ': see the first line of a run for the valid options'
+    : `: use none, or combine any of ${known.join(', ')} with +`
 }
 
 const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([
   ['faults', FAULT_KINDS],
+  ['operations', DEED_KINDS],
   ['deeds', DEED_KINDS],
   ['policies', POLICY_CHOICES],
   ['gossip', GOSSIP_CHOICES],
@@ -79,10 +80,10 @@ const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly s
 
 /** What has a meaning for one seed alone. */
 export function refuseForMany(flags: SimulateFlags): void {
-  const strange = (['only', 'shrink', 'story'] as const).find(flag => flags[flag] !== undefined)
-  if (strange !== undefined) throw usage(`--${strange} is of one run: give --seed too`)
+  const strange = (['only', 'shrink', 'trace'] as const).find(flag => flags[flag] !== undefined)
+  if (strange !== undefined) throw usage(`--${strange} applies to a single run: add --seed`)
   if (flags.for !== undefined && flags.seeds !== undefined)
-    throw usage('give --for or --seeds, not both: --for runs random seeds')
+    throw usage('specify --for or --seeds, not both: --for runs random seeds')
 }
 
 export function jobsOf({ jobs }: SimulateFlags): number {
@@ -104,7 +105,7 @@ export function durationOf(flags: SimulateFlags): number | undefined {
 
 function seedOf(text: string): number {
   if (SEED.test(text)) return Number(text)
-  throw usage(`a seed is a whole number, not ${JSON.stringify(text)}`)
+  throw usage(`a seed must be a non-negative integer, got ${JSON.stringify(text)}`)
 }
 
 function usage(message: string): KonorError {

@@ -15,9 +15,9 @@ test('a finding is marked where it happened, and the excerpt leads there', t => 
     .trimEnd()
     .split('\n')
   const mark = lines.findIndex(line => line.includes('!!'))
-  t.regex(lines[mark] ?? '', /^ +12\.345 s {2}!! +broken: n1\/a saw web@2/)
+  t.regex(lines[mark] ?? '', /^ +12\.345 s {2}!! +violation: n1\/a saw web@2/)
   t.regex(lines[mark - 1] ?? '', / 12\.300 s .* did thing 123$/)
-  t.regex(lines.at(-1) ?? '', /… \d+ more lines until the end/)
+  t.regex(lines.at(-1) ?? '', /… \d+ more lines$/)
   t.true(
     lines.some(line => line.includes('d0: changes /web')),
     'deeds of the beginning are told',

@@ -14,7 +14,7 @@ const MARKS_MAX = 3
 export function marked(story: readonly StoryLine[], violations: readonly Violation[]): readonly StoryLine[] {
   const marks = violations.flatMap(({ what }): StoryLine[] => {
     const atMs = timeIn(what)
-    return atMs === undefined ? [] : [{ atMs, who: '!!', what: `broken: ${what}`, kind: 'turn' }]
+    return atMs === undefined ? [] : [{ atMs, who: '!!', what: `violation: ${what}`, kind: 'turn' }]
   })
   const first = marks.toSorted((a, b) => a.atMs - b.atMs).slice(0, MARKS_MAX)
   return [...story, ...first].toSorted((a, b) => a.atMs - b.atMs)
@@ -44,9 +44,9 @@ export function excerptOf(text: string): string {
     ...turns,
     ...(before === 0
       ? []
-      : [`        … ${before} more lines before the next ${end - begin}; --story shows them`]),
+      : [`        … ${before} lines omitted before the next ${end - begin} (--trace shows them)`]),
     ...lines.slice(begin, end),
-    ...(after === 0 ? [] : [`        … ${after} more lines until the end`]),
+    ...(after === 0 ? [] : [`        … ${after} more lines`]),
     '',
   ].join('\n')
 }

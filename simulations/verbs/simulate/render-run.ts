@@ -5,19 +5,19 @@ import { programVersion } from '../../../runtime/cli/program-version.ts'
 
 /** The promises by their numbers, as the architecture lists them; last, what the API promises of fresh reads. */
 const PROMISES: readonly string[] = [
-  'a run comes to its end',
-  'an accepted job is never lost, and ends',
-  'a process never sees a mix of revisions, nor one its policy did not allow',
-  'a policy commits only what it may',
-  'a node goes backward only by a rollback or a reported fallback',
-  'after faults, every live node runs what its group committed, or says why not',
-  'same journal, same state; same seed, same trace',
-  'an effect takes effect at most once',
-  'one writer for each epoch',
-  'conflicting jobs never run at once, and each gets its turn',
-  'a crashed node is noticed, a live one is not declared dead',
-  'one audit record for each change',
-  'corruption is found, never used; everything is bounded',
+  'the run completes',
+  'an accepted job is never lost and always finishes',
+  'a process never sees a mix of revisions, or a revision that its policy did not allow',
+  'a policy commits only when its conditions are met',
+  'a node returns to earlier content only through a rollback or a reported fallback',
+  'after faults, every live node runs the committed revision or reports why it does not',
+  'the same journal produces the same state, and the same seed the same trace',
+  'an effect is applied at most once',
+  'each epoch has one writer',
+  'conflicting jobs never run concurrently, and no job starves',
+  'a crashed node is detected, and a live node is not declared offline',
+  'every change has one audit record',
+  'corrupt data is detected and never used, and resource use is bounded',
   'fresh reads and writes of a key are linearizable',
 ]
 
@@ -44,8 +44,8 @@ export function verdictOf(run: RunSummary): string {
   const { violations, commits, records, events, virtualMs, traceHash } = run
   const figures = `${commits} commits, ${records} records, ${events} events in ${(virtualMs / 1_000).toFixed(0)} s of virtual time`
   if (violations.length === 0 && commits === 0)
-    return `FAILED: nothing was committed, so nothing was shown (${figures})\n`
-  if (violations.length === 0) return `kept every promise: ${figures}, trace ${traceHash}\n`
+    return `FAILED: no revision was committed, so the run proves nothing (${figures})\n`
+  if (violations.length === 0) return `all invariants held: ${figures}, trace ${traceHash}\n`
   return `FAILED (${figures}, trace ${traceHash})\n${violationsText(violations)}`
 }
 
@@ -56,8 +56,8 @@ export function violationsText(violations: readonly Violation[]): string {
     .map(promise => {
       const told = violations.filter(one => one.promise === promise).map(({ what }) => `          ${what}\n`)
       const rest = told.length - TOLD_OF_EACH_MAX
-      const more = rest > 0 ? `          and ${rest} more; -o json lists them all\n` : ''
-      return `  broken: ${promise}. ${PROMISES[promise] ?? ''}\n${told.slice(0, TOLD_OF_EACH_MAX).join('')}${more}`
+      const more = rest > 0 ? `          and ${rest} more (-o json lists all)\n` : ''
+      return `  violated: ${promise}. ${PROMISES[promise] ?? ''}\n${told.slice(0, TOLD_OF_EACH_MAX).join('')}${more}`
     })
     .join('')
 }

@@ -14,12 +14,12 @@ const STRANGE = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrink'] as con
 /** `konor simulate --scenario NAME`; answers whether every promise was kept. */
 export async function runScenario(session: Session, flags: SimulateFlags, name: string): Promise<boolean> {
   const strange = STRANGE.find(flag => flags[flag] !== undefined)
-  if (strange !== undefined) throw usage(`--scenario says it all: leave --${strange} out`)
+  if (strange !== undefined) throw usage(`--scenario cannot be combined with --${strange}`)
   if (name === 'list') return list(session)
   const scenario = SCENARIOS.find(one => one.name === name)
   if (scenario === undefined)
     throw usage(
-      `--scenario: there is none called ${JSON.stringify(name)}; there are ${SCENARIOS.map(one => one.name).join(', ')}`,
+      `--scenario: unknown scenario ${JSON.stringify(name)}. Use one of: ${SCENARIOS.map(one => one.name).join(', ')}`,
     )
   const result = await playScenario(scenario)
   const { violations: found, ...rest } = summaryOf(result)
@@ -32,7 +32,7 @@ export async function runScenario(session: Session, flags: SimulateFlags, name: 
     .filter(({ atMs }) => atMs >= stormAtMs)
     .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))
   const { commits, traceHash } = summary
-  const again = `again:   konor simulate --scenario ${name}\n`
+  const again = `rerun:  konor simulate --scenario ${name}\n`
   await session.print({
     data: { scenario: name, shows, about, violations, commits, traceHash, story },
     names: [`scenario/${name}`],

@@ -43,9 +43,8 @@ async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promi
       })
       child.once('error', reject)
       child.once('exit', (code, signal) => {
-        if (underWay === undefined)
-          return reject(new Error(`a process for seeds ended with ${code ?? signal}`))
-        onRun(brokenRun(underWay, `its process ended with ${code ?? signal}`))
+        if (underWay === undefined) return reject(new Error(`a worker process exited with ${code ?? signal}`))
+        onRun(brokenRun(underWay, `its worker process exited with ${code ?? signal}`))
         resolve(false)
       })
       next()
@@ -58,7 +57,7 @@ async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promi
 }
 
 function brokenRun(options: SimulationOptions, thrown: string): RunSummary {
-  const violations = [{ promise: 0, what: `the run itself broke: ${thrown}` }]
+  const violations = [{ promise: 0, what: `the run crashed: ${thrown}` }]
   return {
     options,
     violations,

@@ -55,15 +55,15 @@ async function runOne(session: Session, flags: SimulateFlags, seed: number): Pro
   const result = found?.result ?? first
   // What was made simpler is given as it was, after what the caller gave.
   set = [...set, ...Object.entries(found?.simpler ?? {}).map(([name, value]) => `${name}=${String(value)}`)]
-  const story = flags.story === true ? { story: result.story() } : {}
+  const story = flags.trace === true ? { story: result.story() } : {}
   const data = { ...summaryOf(result), ...story }
   if (!isText) await session.print({ data, names: [`seed/${seed}`], text: () => '' })
   else {
-    if (!failed && flags.shrink === true) io.out('nothing to shrink: no promise was broken\n')
-    if (failed || flags.story === true) io.out(storyOf(result, flags.story === true, isShrunk))
+    if (!failed && flags.shrink === true) io.out('nothing to shrink: no invariant was violated\n')
+    if (failed || flags.trace === true) io.out(storyOf(result, flags.trace === true, isShrunk))
     io.out(verdictOf(summaryOf(result)))
-    if (failed) io.out(`again:   ${commandOf(result.options, set, '--story')}\n`)
-    if (failed && flags.shrink !== true) io.out(`shorter: ${commandOf(result.options, set, '--shrink')}\n`)
+    if (failed) io.out(`rerun:  ${commandOf(result.options, set, '--trace')}\n`)
+    if (failed && flags.shrink !== true) io.out(`shrink: ${commandOf(result.options, set, '--shrink')}\n`)
   }
   return !failed
 }
@@ -73,14 +73,14 @@ async function shrunk({ io, format }: Session, failed: SimulationResult): Return
     run: simulateCaught,
     nowMs: () => nodeClock.monotonicMs(),
     onRun: (phase, left, runs) =>
-      io.progress(`shrinking, run ${runs}: can it do with ${left} faults and deeds? (${phase})`),
+      io.progress(`shrinking, run ${runs}: trying ${left} faults and operations (${phase})`),
   })
   io.progress(undefined)
   const { faults, deeds } = found.result
-  const cut = found.isCut ? '; a bound of runs or time was met, so there may be less' : ''
+  const cut = found.isCut ? ' (stopped at the run or time limit, so a smaller case may exist)' : ''
   if (format === 'table')
     io.out(
-      `shrunk from ${failed.faults.length} faults and ${failed.deeds.length} deeds to ${faults.length} and ${deeds.length}, in ${found.runs} runs${cut}\n`,
+      `shrunk from ${failed.faults.length} faults and ${failed.deeds.length} operations to ${faults.length} and ${deeds.length}, in ${found.runs} runs${cut}\n`,
     )
   return found
 }
@@ -91,7 +91,7 @@ function assertKnown(options: SimulationOptions): void {
   const ids = new Set([...faults, ...deeds].map(({ id }) => id))
   const strange = options.only?.filter(id => !ids.has(id)) ?? []
   if (strange.length === 0) return
-  const message = `--only: seed ${options.seed} has no fault and no deed ${strange.join(', ')}; --story shows their ids`
+  const message = `--only: seed ${options.seed} has no fault or operation ${strange.join(', ')}. Use --trace to see the IDs`
   throw new KonorError('KONOR_CLI_USAGE', message)
 }
 
@@ -110,10 +110,10 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
       return
     io.out(identityOf(commit, run.options))
     const commandWith = (flag: string): string => commandOf(run.options, flags.set ?? [], flag)
-    io.out(`${verdictOf(run)}again:   ${commandWith('--story')}\nshorter: ${commandWith('--shrink')}\n`)
+    io.out(`${verdictOf(run)}rerun:  ${commandWith('--trace')}\nshrink: ${commandWith('--shrink')}\n`)
   }
   const source = seedSource(flags)
-  const stop = stopOnce(() => io.note('stopping: seeds that are under way are run to their end'))
+  const stop = stopOnce(() => io.note('stopping after the running seeds finish'))
   await runSeeds({
     nextSeed: () => (stop.isAsked ? undefined : source()),
     given: givenOptions(flags),
@@ -143,7 +143,7 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
   })
   const [first] = failed
   if (first !== undefined && session.format === 'table') {
-    io.out(`\nhow seed ${first.options.seed} went wrong:\n`)
+    io.out(`\ntrace of failed seed ${first.options.seed}:\n`)
     io.out(storyOf(await simulateCaught(first.options), false, false))
   }
   if (stop.isAsked) throw new ExitWith(EXIT_INTERRUPTED)
@@ -184,11 +184,11 @@ function sweepText(
   const faults = [...struck].map(([kind, times]) => `${kind} ${times}`).join(', ')
   const deeds = [...done].map(([kind, one]) => `${kind} ${one.done}/${one.refused}`).join(', ')
   return [
-    `${runs} seeds, ${failed.length} failed; ${commits} commits, ${(virtualMs / 3_600_000).toFixed(1)} h of virtual time`,
+    `${runs} seeds, ${failed.length} failed, ${commits} commits, ${(virtualMs / 3_600_000).toFixed(1)} h of virtual time`,
     `${seconds.toFixed(1)} s, ${Math.round(events / seconds)} events/s, ${Math.round(virtualMs / elapsedMs)} times as fast as real time`,
     `faults: ${faults || 'none'}`,
-    `deeds, done/refused: ${deeds}`,
-    ...(holes.length === 0 ? [] : [`FAILED: never seen in this sweep: ${holes.join(', ')}`]),
+    `operations, completed/rejected: ${deeds}`,
+    ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.join(', ')}`]),
     '',
   ].join('\n')
 }

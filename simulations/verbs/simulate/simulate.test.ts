@@ -31,7 +31,7 @@ test('the first line says all that a run depends on, and --set takes it as it st
   t.is(code, 0)
   const [identity = '', verdict = ''] = out.split('\n')
   t.regex(identity, /^seed 3 {2}commit \S+ {2}nodes=2 groups=\d .* faults=none /)
-  t.regex(verdict, /^kept every promise: \d+ commits, .* trace [0-9a-f]{16}$/)
+  t.regex(verdict, /^all invariants held: \d+ commits, .* trace [0-9a-f]{16}$/)
   const options = optionsOfSeed(3)
   const read = identityOf('c', options).trim().split(/ {2}/)[2]?.split(' ').map(readOption)
   t.deepEqual({ seed: 3, only: null, ...Object.assign({}, ...(read ?? [])) }, options)
@@ -39,13 +39,31 @@ test('the first line says all that a run depends on, and --set takes it as it st
   t.is(readOption('faults=crash+weather'), undefined)
 })
 
+test('--trace and --set operations= also work under their deprecated names, which help hides', async t => {
+  const home = tempDir(t)
+  const run = (...flags: string[]) =>
+    runKonor(home, ['simulate', '--seed', '3', ...flags, 'faults=none', 'nodes=2'])
+  const [current, deprecated, help] = await Promise.all([
+    run('--trace', '--set', 'operations=change', 'operationCount=1'),
+    run('--story', '--set', 'deeds=change', 'deedCount=1'),
+    runKonor(home, ['simulate', '--help']),
+  ])
+  t.is(current.code, 0, current.err)
+  t.regex(current.out, / operations=change /)
+  t.regex(current.out, / operationCount=1 /)
+  t.regex(current.out, / d1: /, 'the trace is printed')
+  t.is(deprecated.out, current.out)
+  t.regex(help.out, /--trace/)
+  t.notRegex(help.out, /--story|deeds/)
+})
+
 test('what broke is named with its promise, and the command runs just that again', async t => {
   const run = summaryOf(await simulate(optionsOfSeed(2, { only: [], faultCount: 0 })))
   const broken = { ...run, violations: [{ promise: 4, what: 'n1 went back' }] }
-  t.regex(verdictOf(broken), /broken: 4\. a node goes backward only .*\n +n1 went back\n/)
-  t.regex(verdictOf({ ...run, commits: 0 }), /^FAILED: nothing was committed/)
-  const command = commandOf({ ...run.options, only: ['f1', 'd2'] }, ['nodes=3'], '--story')
-  t.is(command, 'konor simulate --seed 2 --set nodes=3 --only f1,d2 --story')
+  t.regex(verdictOf(broken), /violated: 4\. a node returns to earlier content only .*\n +n1 went back\n/)
+  t.regex(verdictOf({ ...run, commits: 0 }), /^FAILED: no revision was committed/)
+  const command = commandOf({ ...run.options, only: ['f1', 'd2'] }, ['nodes=3'], '--trace')
+  t.is(command, 'konor simulate --seed 2 --set nodes=3 --only f1,d2 --trace')
 })
 
 test('a sweep in which a fault never struck, or a deed was never done, has a hole', async t => {

@@ -154,7 +154,7 @@ export class LogConnection implements LogService, LogSubscriber {
     const { kind } = await this.#write<PutOutcome>({ kind: 'unknown' }, answer =>
       this.service.put(this.program, removal, undefined, answer),
     )
-    if (kind !== 'stored') throw unreachable('the log service does not say that it has removed it')
+    if (kind !== 'stored') throw unreachable('the log service did not confirm the removal')
   }
 
   /** Something that may have happened without an answer: then it is `unknown`. */
@@ -174,7 +174,7 @@ export class LogConnection implements LogService, LogSubscriber {
         cancel()
         reject(unreachable(why))
       }
-      const cancel = this.program.later(ANSWER_TIMEOUT_MS, () => fail('the log service does not answer'))
+      const cancel = this.program.later(ANSWER_TIMEOUT_MS, () => fail('the log service is not responding'))
       this.#send<() => void>(
         answer => {
           const operations = this.service.operationsFor(this.#machine, from)

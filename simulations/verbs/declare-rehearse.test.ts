@@ -1,0 +1,35 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { tempDir } from '../kit/temp-dir.ts'
+import { runKonor } from '../../runtime/cli/run-konor.test.kit.ts'
+
+const CHANGE = `apiVersion: konorkestra/v1
+kind: ConfigSet
+metadata: { path: /web }
+spec: { entries: { port: 8080 } }
+---
+apiVersion: konorkestra/v1
+kind: Group
+metadata: { name: web }
+spec: { sets: [/web], policy: eventual }
+`
+
+test('--inject also works under its deprecated name --strike, which help hides', async t => {
+  const home = tempDir(t)
+  const file = join(home, 'change.yaml')
+  writeFileSync(file, CHANGE)
+  const [lost, restart] = ['node-lost=n1,at=0s,for=2s', 'agent-restart=n2,at=0s,for=1s']
+  const rehearse = (flag: string) =>
+    runKonor(home, ['rehearse', '-f', file, '--nodes', '2', '--seed', '1', '--inject', lost, flag, restart])
+  const [current, deprecated, help] = await Promise.all([
+    rehearse('--inject'),
+    rehearse('--strike'),
+    runKonor(home, ['rehearse', '--help']),
+  ])
+  t.is(current.code, 0, current.err)
+  t.true(current.out.includes(`faults=none inject=${lost} inject=${restart} `), current.out)
+  t.is(deprecated.out, current.out)
+  t.regex(help.out, /--inject/)
+  t.notRegex(help.out, /--strike/)
+})
