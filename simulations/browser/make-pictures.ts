@@ -10,7 +10,7 @@ import { startFleet } from './fleet.ts'
 
 const PICTURES = [
   { name: 'overview', path: '/', shows: 'text=Promote', height: 820 },
-  { name: 'group', path: '/groups/checkout', shows: 'text=Wave 2', height: 960 },
+  { name: 'group', path: '/groups/checkout', shows: '.course-wave', height: 960 },
   { name: 'fleet', path: '/nodes', shows: '.map-cells svg', height: 820 },
   { name: 'policy', path: '/policies/careful', shows: 'main svg', height: 960 },
 ] as const

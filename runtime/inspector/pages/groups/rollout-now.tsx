@@ -57,7 +57,10 @@ function Author({ job, policy }: { readonly job: string; readonly policy: string
           : <q>{data.message}</q>
         </>
       )}{' '}
-      · policy {policy} · <a href={`/jobs/${job}`}>View job</a>
+      · policy {policy} ·{' '}
+      <a class="unbroken" href={`/jobs/${job}`}>
+        View job
+      </a>
     </p>
   )
 }
