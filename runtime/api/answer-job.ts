@@ -28,8 +28,11 @@ export async function answerJob(
   const job = redactJob(readerOf(context, request), warnings === undefined ? ended : { ...ended, warnings })
   if (!hasEnded(job.state)) return reply.status(202).send(job)
   if (job.state === 'succeeded') return reply.status(200).send(job)
-  const why = job.reason ?? 'see `groups` for each outcome'
-  const failed = new KonorError('KONOR_API_JOB_FAILED', `job ${job.id} ended ${job.state}: ${why}`)
+  const why = job.reason ?? 'see `groups` for the outcome of each group'
+  const failed = new KonorError(
+    'KONOR_API_JOB_FAILED',
+    `job ${job.id} did not succeed (${job.state}): ${why}`,
+  )
   return sendProblem(failed, request, reply, job)
 }
 

@@ -92,7 +92,7 @@ test('the only central refuses an index far ahead, and waits for no caller witho
   const { url, call } = await startTestApi(t)
   const ahead = await call('/api/v1/groups?index=1-999')
   t.is(ahead.status, 422)
-  t.regex(await ahead.text(), /index 1-999 was never written: the only central is at 1-\d+/)
+  t.regex(await ahead.text(), /index 1-999 does not exist: the journal ends at 1-\d+/)
   t.is((await fetch(`${url}/health?index=1-999`)).status, 200)
 })
 

@@ -33,8 +33,8 @@ export function demandApiKey(app: FastifyInstance, context: ApiContext): void {
     if (request.principal === undefined) {
       const why =
         key === undefined
-          ? 'send an API key as X-API-Key or as a bearer token'
-          : 'this API key is not valid here'
+          ? 'no API key: send one in the X-API-Key header or as a bearer token'
+          : 'the API key is invalid'
       await app.deny(request, reply, why)
     }
     if (session !== undefined) continueSession(sessions, session, request, reply)
@@ -61,7 +61,11 @@ async function admit(
   token: string,
 ): Promise<void> {
   if (identity === undefined)
-    return app.deny(request, reply, 'this central takes API keys alone: it was started without --oidc-issuer')
+    return app.deny(
+      request,
+      reply,
+      'this central accepts only API keys, because it was started without --oidc-issuer',
+    )
   const vouched = await vouchedFor(app, request, reply, identity.verify(token))
   request.holder = { person: vouched.name }
   request.holdsUntilMs = vouched.expiresAtMs
@@ -94,11 +98,11 @@ export async function vouchedFor(
 
 export function inNoTeam({ name, claims, untold }: VerifiedToken): KonorError {
   if (untold !== undefined) {
-    const message = `${name} is in no team here, as far as the identity provider tells: it keeps ${untold.join(' and ')} to itself, which Entra ID does above some 200 groups. Let it send only groups that are assigned to the application, or app roles`
+    const message = `${name} is not in any team: the identity provider omitted ${untold.join(' and ')} from the token. Entra ID does this for users in more than about 200 groups. Configure it to send only the groups that are assigned to the application, or use app roles`
     return new KonorError('KONOR_API_NO_TEAM', message)
   }
   const has = Object.keys(claims).sort().join(', ')
-  const message = `${name} is in no team here: none takes people in by what your token says (${has})`
+  const message = `${name} is not in any team: no Team matches the token's claims (${has})`
   return new KonorError('KONOR_API_NO_TEAM', message)
 }
 
@@ -111,7 +115,7 @@ function continueSession(
   if (!READING.has(request.method) && !sessions.isCsrfOf(session, request.headers['x-konor-csrf'])) {
     throw new KonorError(
       'KONOR_API_CSRF',
-      'a write from a browser carries X-Konor-CSRF: GET /api/v1/session gives what to send',
+      'browser writes require the X-Konor-CSRF header: get its value from GET /api/v1/session',
     )
   }
   request.session = session
@@ -151,7 +155,7 @@ declare module 'fastify' {
 
 /** The authenticated sender of a request. */
 export function admittedOf({ principal }: FastifyRequest): Admitted {
-  if (principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'send an API key')
+  if (principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'an API key is required')
   return principal
 }
 

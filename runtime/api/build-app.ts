@@ -127,7 +127,7 @@ function observeRequests(app: FastifyInstance, { clock, logger, metrics, random 
       durationMs: Math.round(durationMs * 10) / 10,
       traceId: request.traceId,
     }
-    logger.debug({ ...fields, by: request.principal?.principal }, 'request answered')
+    logger.debug({ ...fields, by: request.principal?.principal }, 'request completed')
   })
 }
 

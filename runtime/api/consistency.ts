@@ -52,14 +52,10 @@ function refuseUnwritten(index: string, at: string): void {
   const [timeline, seq = 0] = index.split('-').map(Number)
   const [ownTimeline, ownSeq = 0] = at.split('-').map(Number)
   if (timeline !== ownTimeline || seq <= ownSeq + 1) return
-  throw new KonorError(
-    'KONOR_ENGINE_INVALID',
-    `index ${index} was never written: the only central is at ${at}`,
-    {
-      details: { index, at },
-      help: 'Pass on the `Konor-Index` of an answer of this cluster, or read without `?index=`.',
-    },
-  )
+  throw new KonorError('KONOR_ENGINE_INVALID', `index ${index} does not exist: the journal ends at ${at}`, {
+    details: { index, at },
+    help: 'Use the `Konor-Index` header of a response from this cluster, or omit `?index=`.',
+  })
 }
 
 /** Of every route that answers from the state alone. */
@@ -67,13 +63,13 @@ export const atQuery: Readonly<Record<string, Schema>> = {
   at: {
     ...integer,
     minimum: 1,
-    description: 'as central knew it after the record of this sequence: a replay',
+    description: 'return the state as of this journal sequence number, by replaying the journal',
   },
 }
 
 /** The same of what the journal tells, newest first: no replay is needed. */
 export const historyAtQuery: Readonly<Record<string, Schema>> = {
-  at: { ...integer, minimum: 1, description: 'only what was told up to the record of this sequence' },
+  at: { ...integer, minimum: 1, description: 'include only records up to this journal sequence number' },
 }
 
 /** What a request reads from: the present, or with `?at=SEQ` what was. */

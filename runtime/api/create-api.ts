@@ -39,7 +39,7 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
       if (tls === undefined && dependencies.options.insecureHttp !== true && !isLoopback(host))
         throw new KonorError(
           'KONOR_API_INSECURE_BIND',
-          `${address} is not loopback: give --tls-cert and --tls-key, or --insecure-http to send API keys in the clear`,
+          `${address} is not a loopback address: set --tls-cert and --tls-key, or use --insecure-http to send API keys unencrypted`,
         )
       const app = await buildApp(context, tls)
       apps.push(app)
@@ -50,7 +50,7 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
       } catch (cause) {
         throw new KonorError(
           'KONOR_API_LISTEN_FAILED',
-          `cannot listen on ${address}; choose another with --http`,
+          `cannot listen on ${address}: set a different address with --http`,
           {
             cause,
           },

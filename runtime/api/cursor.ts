@@ -47,7 +47,7 @@ export function openCursor(list: string, cursor: string): string {
 function invalidCursor(cause?: unknown): KonorError {
   return new KonorError(
     'KONOR_API_INVALID_CURSOR',
-    'the cursor is not one that this list gave out; start again without it',
+    'the cursor is invalid for this list: omit it to start from the first page',
     cause === undefined ? {} : { cause },
   )
 }

@@ -57,7 +57,7 @@ export function toKonorError(thrown: FastifyError): KonorError {
   if (code !== undefined) return new KonorError(code, thrown.message, { cause: thrown })
   if (thrown.statusCode !== undefined && thrown.statusCode >= 400 && thrown.statusCode < 500)
     return new KonorError('KONOR_API_INVALID_REQUEST', thrown.message, { cause: thrown })
-  return new KonorError('KONOR_API_INTERNAL', 'the central failed at this request; its log has the cause', {
+  return new KonorError('KONOR_API_INTERNAL', "internal error: see central's log for the cause", {
     cause: thrown,
   })
 }
@@ -82,7 +82,7 @@ function invalidRequest(thrown: FastifyError): KonorError {
   )
   const first = errors[0]
   const detail = first === undefined ? thrown.message : `${first.pointer ?? ''} ${first.message}`.trim()
-  return new KonorError('KONOR_API_INVALID_REQUEST', `${where} is not valid: ${detail}`, {
+  return new KonorError('KONOR_API_INVALID_REQUEST', `invalid ${where}: ${detail}`, {
     errors,
     cause: thrown,
   })
@@ -105,12 +105,12 @@ export function answerUnknownRoutes(app: FastifyInstance): void {
     const pathname = request.url.split('?', 1)[0] ?? ''
     const allowed = [...known.values()].find(({ pattern }) => pattern.test(pathname))?.methods
     if (allowed === undefined)
-      throw new KonorError(
-        'KONOR_API_NOT_FOUND',
-        `there is no route ${request.method} ${request.originalUrl}`,
-      )
+      throw new KonorError('KONOR_API_NOT_FOUND', `route ${request.method} ${request.originalUrl} not found`)
     reply.header('Allow', [...allowed].sort().join(', '))
-    throw new KonorError('KONOR_API_METHOD_NOT_ALLOWED', `this route knows ${[...allowed].sort().join(', ')}`)
+    throw new KonorError(
+      'KONOR_API_METHOD_NOT_ALLOWED',
+      `this route supports only ${[...allowed].sort().join(', ')}`,
+    )
   })
 }
 
@@ -143,13 +143,13 @@ export function answerBroken(
 function errorOf(cause: Error & { readonly code?: string }): KonorError {
   switch (cause.code) {
     case 'HPE_HEADER_OVERFLOW':
-      return new KonorError('KONOR_API_HEADERS_TOO_LARGE', 'address and headers have more than 16 KiB', {
+      return new KonorError('KONOR_API_HEADERS_TOO_LARGE', 'the URL and headers exceed 16 KiB', {
         cause,
       })
     case 'ERR_HTTP_REQUEST_TIMEOUT':
-      return new KonorError('KONOR_API_REQUEST_TIMEOUT', 'the request did not arrive in time', { cause })
+      return new KonorError('KONOR_API_REQUEST_TIMEOUT', 'timed out while reading the request', { cause })
     default:
-      return new KonorError('KONOR_API_INVALID_REQUEST', `this is no HTTP request: ${cause.message}`, {
+      return new KonorError('KONOR_API_INVALID_REQUEST', `malformed HTTP request: ${cause.message}`, {
         cause,
       })
   }

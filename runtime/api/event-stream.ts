@@ -96,7 +96,7 @@ export const EVENT_ID_PATTERN = '^[0-9]{1,15}-[0-9]{1,15}\\.[0-9]{1,15}$'
 export const sinceSchema: Schema = {
   type: 'string',
   pattern: `${EVENT_ID_PATTERN}|${DURATION_PATTERN}`,
-  title: 'the id of an event, or how long ago,',
+  title: 'an event ID or a duration,',
   examples: ['1-42.0', '10m', '1h30m'],
 }
 
@@ -173,7 +173,7 @@ export function createStreamLimits(perClientMax = EVENT_STREAMS_PER_CLIENT_MAX):
 function exhausted(bound: number): KonorError {
   return new KonorError(
     'KONOR_API_STREAMS_EXHAUSTED',
-    `you have ${bound} event streams open already; close some first`,
+    `you already have ${bound} open event streams: close one first`,
     { details: { bound } },
   )
 }

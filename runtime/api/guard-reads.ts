@@ -50,7 +50,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
       demandGroup(reads, reader, group)
       const found = await read(group, ...rest)
       // An older revision may have layered paths that the group does not list any more.
-      if (reader.isKept(sourcesIn(found))) throw kept(`a part of what group ${group} had there`)
+      if (reader.isKept(sourcesIn(found))) throw kept(`some ConfigSets of group ${group} at that revision`)
       return found
     }
   }
@@ -109,7 +109,10 @@ export function listed(reader: Reader, kind: string): Keep {
 /** Returns the name. A hidden resource is reported as not found. */
 export function demandListed(reader: Reader, kind: string, name: string): string {
   if (listed(reader, kind)(name)) return name
-  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ${kind} ${name} that your roles let you see`)
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_FOUND',
+    `${kind} ${name} not found, or your roles do not allow you to view it`,
+  )
 }
 
 /** Cluster-wide state is for every caller, or with strict access for operators only. */
@@ -144,7 +147,7 @@ export function demandAll({ seesAll }: Reader, what: string): void {
 
 /** One actor as it is. Drafts are also kept from people who may look at everything that is published. */
 export function demandActor(reader: Reader, address: string): void {
-  demandAll(reader, 'actors as they are')
+  demandAll(reader, 'the internal state of actors')
   if (reader.isKept(address)) throw kept(address)
 }
 
@@ -153,7 +156,7 @@ export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view
   if (reader.seesAll) return view
   const plan = view.plan as unknown as Plan
   if (reader.isKept([plan.heads, plan.documents ?? null] as unknown as CborValue))
-    throw kept('a part of this plan')
+    throw kept('part of this plan')
   const groups = plan.groups.filter(
     ({ group, sets }) => !isClosed(reads, reader, group) && sets.every(path => reader.may('viewer', path)),
   )

@@ -31,7 +31,7 @@ export function nameSchemas(document: OpenApiDocument): OpenApiDocument {
     if (schema['properties'] === undefined) return schema
     const name = pageName(schema) ?? otherwise
     if (JSON.stringify((schemas[name] ??= schema)) !== JSON.stringify(schema))
-      throw new Error(`two schemas would be called ${name}: put one among the components`)
+      throw new Error(`two schemas have the name ${name}: move one to the components`)
     return named(name)
   }
   for (const operations of Object.values(document.paths ?? {}))

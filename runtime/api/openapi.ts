@@ -8,13 +8,18 @@ import { EVENT_STREAM } from './event-stream.ts'
 import { nameSchemas, named, type OpenApiDocument, type Operation } from './openapi-names.ts'
 import { JSON_TYPE, RAW_TYPE, YAML_TYPE } from './representations.ts'
 
-const DESCRIPTION = `Rolls configuration out to every process on every node, safely, and can show that it did.
+const DESCRIPTION = `Konorkestra rolls configuration out to processes, and rolls it back when they reject it.
 
-Errors are RFC 9457 problems with a stable \`code\`; every code has a page. Writes answer 202 with the job,
-or wait for its end with \`Prefer: wait=SECONDS\`. Every answer carries \`Konor-Index\`; \`?index=\` waits until
-the replica has folded it and \`?fresh=true\` reads behind a barrier. \`If-Match\` with a version is a
-compare-and-set; \`Idempotency-Key\` makes a repeated write one write. A write that does not list that header
-happens again when it is sent again. Parameters of a path may be percent-encoded as a whole, slashes included.`
+Errors are RFC 9457 problem details with a stable \`code\`. Each code has a documentation page.
+
+Writes return 202 with a job. Send \`Prefer: wait=SECONDS\` to wait for the job to finish. Send \`If-Match\`
+with a version for a compare-and-set. Send \`Idempotency-Key\` to make a write safe to retry. A write that
+does not list that header runs again when you repeat it.
+
+Every response has a \`Konor-Index\` header. Pass it as \`?index=\` to wait until a central has reached that
+position, or use \`?fresh=true\` for a linearizable read.
+
+You can percent-encode a whole path parameter, including its slashes.`
 
 /** How the OpenAPI 3.1 document is made from the route schemas. */
 export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
@@ -28,7 +33,7 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
         version,
         license: { name: 'MIT', identifier: 'MIT' },
       },
-      servers: [{ url: '/', description: 'the central that serves this document' }],
+      servers: [{ url: '/', description: 'The central that serves this document' }],
       components: {
         securitySchemes: {
           apiKey: { type: 'apiKey', in: 'header', name: 'X-API-Key' },
@@ -91,40 +96,53 @@ function operationId(method: string, path: string): string {
 
 function readHeaders(path: string, isVersioned: boolean): object[] {
   if (path === '/api/v1/events')
-    return [header('Last-Event-ID', 'the `id` after which to go on; it counts before `since`')]
+    return [header('Last-Event-ID', 'Resume after the event with this `id`. Takes precedence over `since`.')]
   return isVersioned
-    ? [header('If-None-Match', 'the `ETag` that the reader has: 304 when it still holds')]
+    ? [header('If-None-Match', 'A cached `ETag`. The response is 304 if it is still current.')]
     : []
 }
 
 function writeHeaders(method: string, said: FastifyContextConfig, operation: Operation): object[] {
   if (operation.security?.length === 0) return []
-  const once = header('Idempotency-Key', 'makes a repeated write one write, for 24 hours')
+  const once = header(
+    'Idempotency-Key',
+    'Central applies repeated writes with the same key only once, for 24 hours.',
+  )
   const writes = [
     ...(said.happensAgain === true ? [] : [once]),
-    header('Konor-Message', 'why, in one line, percent-encoded: for the job, the audit and the log'),
+    header(
+      'Konor-Message',
+      'A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.',
+    ),
   ]
   if (!makesJob(operation)) return writes
-  writes.unshift(header('Prefer', '`wait=SECONDS`: answer when the job has ended, or when the time is up'))
+  writes.unshift(
+    header('Prefer', '`wait=SECONDS` delays the response until the job finishes or the time expires.'),
+  )
   if (said.isVersioned !== true && method !== 'delete') return writes
   return [
     ...writes,
-    header('If-Match', 'the `ETag` that must still hold, as `"7"`; 412 when it does not'),
-    header('If-None-Match', '`*`: it must not exist yet'),
+    header('If-Match', 'The expected `ETag`, such as `"7"`. The response is 412 if it does not match.'),
+    header('If-None-Match', '`*` requires that the resource does not exist yet.'),
   ]
 }
 
 function answerHeaders(status: string, method: string, isVersioned: boolean, operation: Operation): object {
-  const all = { 'Konor-Index': answered('how far this replica was: pass it on as `?index=`') }
-  if (status === 'default') return { ...all, 'Retry-After': answered('seconds, of 429 and 503') }
+  const all = {
+    'Konor-Index': answered(
+      'The journal position of this central. Pass it as `?index=` to read at least this state.',
+    ),
+  }
+  if (status === 'default')
+    return { ...all, 'Retry-After': answered('Seconds to wait before a retry, for status 429 and 503.') }
   if (method !== 'get' && makesJob(operation))
     return {
       ...all,
-      Location: answered('the job'),
-      'Preference-Applied': answered('how long was waited at most'),
+      Location: answered('The URL of the job.'),
+      'Preference-Applied': answered('The maximum wait time that central applied.'),
     }
   if (!isVersioned) return all
-  return { ...all, ETag: answered('the version'), Vary: answered('`Accept`') }
+  return { ...all, ETag: answered('The version of the resource.'), Vary: answered('`Accept`') }
 }
 
 const makesJob = ({ responses }: Operation): boolean =>
@@ -148,12 +166,12 @@ const manifest: Schema = {
     metadata: { type: 'object' },
     spec: { type: 'object' },
   },
-  description: 'One document, as docs/reference/manifest.schema.json has it',
+  description: 'One manifest document, as defined in docs/reference/manifest.schema.json',
 }
 
 const jobFailed = (): Operation['responses'][string] => ({
   description:
-    'A problem. With `Prefer: wait` also `KONOR_API_JOB_FAILED`: that problem has every member of the `Job`, too',
+    'An error. With `Prefer: wait`, the code can be `KONOR_API_JOB_FAILED`. That error also includes every field of the `Job`.',
   content: { [PROBLEM_MEDIA_TYPE]: { schema: named('Problem') } },
 })
 
@@ -178,7 +196,7 @@ function documentManifests(operation: Operation): void {
   if (operation.requestBody === undefined || sources === undefined) return
   operation.requestBody.content = {
     [JSON_TYPE]: { schema: { anyOf: [named('Manifest'), { type: 'array', items: named('Manifest') }] } },
-    [YAML_TYPE]: { schema: { type: 'string', description: 'Documents as YAML, with `---` between them' } },
+    [YAML_TYPE]: { schema: { type: 'string', description: 'YAML documents, separated by `---`' } },
     [SOURCES_MEDIA_TYPE]: { schema: sources },
   }
 }

@@ -87,7 +87,7 @@ export function rewriteActorUrl(url: string): string {
 /** The ConfigSet path of a URL, or `KONOR_API_INVALID_REQUEST`. */
 export function assertConfigPath(path: string): string {
   if (isPath(path)) return path
-  const message = `${JSON.stringify(path)} is not a ConfigSet path: names of a-z, 0-9, "-", "." and "_", with slashes between; a key needs a path before it, a list a slash at the end`
+  const message = `${JSON.stringify(path)} is not a ConfigSet path: use names of a-z, 0-9, "-", "." and "_", separated by slashes. A key must follow a path. To list keys, end the path with a slash`
   throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
 }
 
@@ -141,13 +141,13 @@ function decodeBody(body: Buffer): string {
 function parseJson(body: string): unknown {
   const value = parseSources(body)
   if (hasEachKeyOnce(body, value)) return value
-  throw new KonorError('KONOR_API_MALFORMED_BODY', 'a key stands twice in one object of the body')
+  throw new KonorError('KONOR_API_MALFORMED_BODY', 'the body has a duplicate key in an object')
 }
 
 /** Without a look at each key: all that counts in there is text, of which there may be much. */
 function parseSources(body: string): unknown {
   if (isTooDeep(body)) {
-    const message = `the body has more than ${SYNTAX_DEPTH_MAX} arrays and objects inside each other`
+    const message = `the body has more than ${SYNTAX_DEPTH_MAX} levels of nesting`
     throw new KonorError('KONOR_API_MALFORMED_BODY', message, {
       details: { bound: 'SYNTAX_DEPTH_MAX', max: SYNTAX_DEPTH_MAX },
     })
@@ -168,7 +168,7 @@ function mayHideProto(body: string): boolean {
 }
 
 function refuseProto(key: string, value: unknown): unknown {
-  if (key === '__proto__') throw new SyntaxError('the key __proto__ is refused')
+  if (key === '__proto__') throw new SyntaxError('the key __proto__ is not allowed')
   return value
 }
 

@@ -114,7 +114,7 @@ testWithOpenssl(
       t.is(problem['code'], 'KONOR_ENGINE_NO_LEADER')
       t.regex(
         problem['detail'] ?? '',
-        /cannot be reached .*: self.signed certificate.* \(DEPTH_ZERO_SELF_SIGNED_CERT\)/,
+        /cannot reach the leader .*: self.signed certificate.* \(DEPTH_ZERO_SELF_SIGNED_CERT\)/,
       )
     }
     t.is(asked, 0)

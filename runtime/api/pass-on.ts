@@ -106,8 +106,7 @@ async function passOn(
     }
     const lost = refusal()
     if (lost !== undefined) throw isSent ? undecided() : lost
-    if (clock.monotonicMs() >= untilMs)
-      throw isSent ? undecided('the central that led has not answered') : why
+    if (clock.monotonicMs() >= untilMs) throw isSent ? undecided('the leader did not respond') : why
     await new Promise<void>(resolve => void clock.startTimer(PAUSE_MS, resolve))
   }
 }
@@ -189,11 +188,11 @@ async function bodyOf({ raw, routeOptions }: FastifyRequest): Promise<Buffer> {
   if (sizeBytes <= bodyLimit) return body.bytes
   // What still comes is thrown away: over it the connection would stay open, also while this central stops.
   raw.resume()
-  throw new KonorError('KONOR_API_BODY_TOO_LARGE', `a body has at most ${bodyLimit} bytes`)
+  throw new KonorError('KONOR_API_BODY_TOO_LARGE', `the request body exceeds ${bodyLimit} bytes`)
 }
 
 function noLeader(): KonorError {
-  return new KonorError('KONOR_ENGINE_NO_LEADER', 'no central leads now: ask again')
+  return new KonorError('KONOR_ENGINE_NO_LEADER', 'the cluster has no leader: try again')
 }
 
 /** Says that a request came by another central already: it is not passed on again. */
@@ -273,12 +272,12 @@ class UnsentLog {
 
   /** What to answer when it does not go away. */
   failed({ leaderUrl, code, reason }: Unsent): KonorError {
-    const why = `the central that leads cannot be reached from this one at ${leaderUrl}: ${reason} (${code})`
+    const why = `this central cannot reach the leader at ${leaderUrl}: ${reason} (${code})`
     const trouble = `${leaderUrl} ${code}`
     if (trouble !== this.#told) this.#logger.warn({ leaderUrl, code }, why)
     this.#told = trouble
     return new KonorError('KONOR_ENGINE_NO_LEADER', why, {
-      help: 'Nothing was written. Look at the network, the names and the certificates between the centrals.',
+      help: 'Nothing was written. Check the network, DNS and TLS certificates between the centrals.',
     })
   }
 

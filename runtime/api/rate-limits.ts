@@ -20,7 +20,7 @@ export function limitRate(app: FastifyInstance, { options, clock }: ApiContext):
     const waitSeconds = requests.count(request.principal.principal)
     if (waitSeconds === undefined) return
     reply.header('Retry-After', waitSeconds)
-    throw new KonorError('KONOR_API_RATE_LIMITED', `more than ${most} requests a second; slow down`, {
+    throw new KonorError('KONOR_API_RATE_LIMITED', `rate limit of ${most} requests per second exceeded`, {
       details: { perSecond: most },
     })
   })
@@ -35,7 +35,7 @@ export function countDenied(app: FastifyInstance, { logger, clock }: ApiContext)
       reply.header('Retry-After', waitSeconds)
       throw new KonorError(
         'KONOR_API_RATE_LIMITED',
-        'too many requests without a valid API key; wait and correct it',
+        'too many requests without a valid API key: fix the key and try again later',
       )
     }
     logger.debug({ traceId: request.traceId, why }, 'request denied')

@@ -44,8 +44,8 @@ testWithOpenssl(
     clock.advanceBy(MINUTE_MS)
     t.is(await shown(), 'renewed')
     t.deepEqual(said, [
-      'the files of --tls-cert and --tls-key are no pair: the old one stays',
-      'took up the renewed certificate of REST',
+      '--tls-cert and --tls-key are not a valid pair; still serving the previous certificate',
+      'reloaded the API TLS certificate',
     ])
     stop()
     t.is(clock.pending, 0)

@@ -49,16 +49,19 @@ export function renewCertificate(server: Server, files: TlsFiles, { clock, logge
   const look = (): void => {
     cancel = clock.startTimer(LOOK_EVERY_MS, look)
     try {
-      if (takeUp()) logger.info({}, 'took up the renewed certificate of REST')
+      if (takeUp()) logger.info({}, 'reloaded the API TLS certificate')
     } catch (err) {
       const why = String(err)
       if (why !== warned)
-        logger.warn({ err }, 'the files of --tls-cert and --tls-key are no pair: the old one stays')
+        logger.warn(
+          { err },
+          '--tls-cert and --tls-key are not a valid pair; still serving the previous certificate',
+        )
       warned = why
     }
   }
   let cancel = clock.startTimer(LOOK_EVERY_MS, look)
-  const leave = reloads?.add('the certificate of REST', takeUp)
+  const leave = reloads?.add('the API TLS certificate', takeUp)
   return () => {
     cancel()
     leave?.()

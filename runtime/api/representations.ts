@@ -36,7 +36,7 @@ export function negotiate(accept: string | undefined, offered: readonly string[]
     }
   }
   if (best === undefined)
-    throw new KonorError('KONOR_API_NOT_ACCEPTABLE', `this route answers ${offered.join(' or ')}`, {
+    throw new KonorError('KONOR_API_NOT_ACCEPTABLE', `this route returns only ${offered.join(' or ')}`, {
       details: { offered },
     })
   return best
@@ -104,12 +104,12 @@ export function demandedVersion(headers: IncomingHttpHeaders): number | undefine
   const noneMatch = headers['if-none-match']
   if (noneMatch !== undefined) {
     if (noneMatch.trim() !== '*' || match !== undefined)
-      throw invalid('If-None-Match', 'only `*`, and not together with If-Match: the key must not exist yet')
+      throw invalid('If-None-Match', 'only `*` (the key must not exist yet), without If-Match')
     return 0
   }
   if (match === undefined) return undefined
   const version = /^"(\d{1,15})(?:-yaml|-text)?"$/.exec(match.trim())?.[1]
-  if (version === undefined) throw invalid('If-Match', 'one strong tag that holds a version, such as "7"')
+  if (version === undefined) throw invalid('If-Match', 'one strong ETag with a version, such as "7"')
   return Number(version)
 }
 

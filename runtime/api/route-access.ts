@@ -69,6 +69,6 @@ function assertStepsTaken(request: FastifyRequest): void {
   if (step === undefined) return
   const { url = '' } = request.routeOptions
   throw new Error(
-    `route ${request.method} ${url} answered without using the ${step} that its access rule requires`,
+    `route ${request.method} ${url} responded without using the ${step} that its access rule requires`,
   )
 }

@@ -152,19 +152,16 @@ class RunningReplica implements Replica {
         kept = undefined
         if (this.#isClosing) return
         if (isKonorError(cause, 'KONOR_JOURNAL_COMPACTED')) {
-          logger.warn(
-            cause.details,
-            'this central is behind the history that is kept: it begins from a checkpoint',
-          )
+          logger.warn(cause.details, 'this central is behind the retained history; loading a checkpoint')
           await this.#wait()
           continue
         }
         if (!isKonorError(cause) || !cause.spec.retryable) {
-          logger.error({ err: cause }, 'this central cannot follow the log any more')
+          logger.error({ err: cause }, 'cannot follow the journal; stopped following')
           onFailed?.(cause)
           return
         }
-        logger.warn({ err: cause }, 'the log cannot be followed now: it is tried again')
+        logger.warn({ err: cause }, 'cannot follow the journal; retrying')
         await this.#wait()
       } finally {
         this.#leave()
@@ -188,7 +185,7 @@ class RunningReplica implements Replica {
       if (!takesOver) await follower.untilSilent()
       const { epoch, seq } = kernel.position
       if (!takesOver && (!isFit() || this.#options.mayClaim?.(epoch) === false)) continue
-      logger.info({ ...kernel.position }, 'nobody leads: this central claims')
+      logger.info({ ...kernel.position }, 'no leader; claiming leadership')
       const contending = this.#contend(opened)
       this.#contending = contending
       const isHandedOver = await contending
@@ -223,7 +220,7 @@ class RunningReplica implements Replica {
       if (!isDeposed && isOwnFault(cause)) this.#standBack(cause)
       else {
         isDeposed = true
-        logger.warn({ err: cause }, 'this central does not lead')
+        logger.warn({ err: cause }, 'could not become the leader')
       }
     } finally {
       // A leader that was deposed answers nobody. One that lets go answers what is under way first.
@@ -233,9 +230,11 @@ class RunningReplica implements Replica {
     }
     const { epoch, seq } = opened.kernel.position
     if (isDeposed || seq === seqBefore) return false
-    logger.info({ epoch, seq }, 'lets go of the lead')
+    logger.info({ epoch, seq }, 'stepping down as leader')
     // A word may be lost: then the others wait for as long as after a crash.
-    await journal.beat(epoch, seq).catch((cause: unknown) => logger.debug({ err: cause }, 'nobody heard it'))
+    await journal
+      .beat(epoch, seq)
+      .catch((cause: unknown) => logger.debug({ err: cause }, 'could not announce the step-down'))
     return true
   }
 
@@ -244,7 +243,7 @@ class RunningReplica implements Replica {
     const forMs = STAND_BACK_LEASES * this.#leaseMs
     const reason = cause instanceof Error ? cause.message : String(cause)
     this.#failed = { reason, untilMs: clock.monotonicMs() + forMs }
-    logger.error({ err: cause, forMs }, 'this central cannot take up the lead, and leaves it to the others')
+    logger.error({ err: cause, forMs }, 'cannot start as leader; leaving leadership to the other centrals')
   }
 
   #enter(role: ReplicaRole, control: Control): void {

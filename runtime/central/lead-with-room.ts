@@ -38,10 +38,7 @@ export async function leadWithRoom(
         await closeAll(own)
         if (!isKonorError(cause, 'KONOR_JOURNAL_FULL')) throw cause
         if (stopReads === undefined) {
-          options.logger.error(
-            { err: cause },
-            'the disk is full: this central answers reads alone until there is room',
-          )
+          options.logger.error({ err: cause }, 'disk full; serving only reads until space is available')
           const { kernel } = opened
           const reader = restingLeader(kernel, options, cause)
           stopReads = await serveReads(followerControl(reader, kernel, options))

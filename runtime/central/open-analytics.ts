@@ -127,6 +127,6 @@ async function testAlerts(
   const why = caller.message === undefined ? '' : `: “${caller.message}”`
   const answers = await send(`${caller.principal} ran konor alert test${why}`)
   if (answers.length > 0) return answers
-  const message = 'this central has no receiver of alerts: name one in the file of --alert-receivers'
+  const message = 'no alert receivers are configured: add one to the --alert-receivers file'
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message)
 }

@@ -262,7 +262,7 @@ async function letOthersLook(
   try {
     return await openStillDoor(journal.store, journalPaths(dataDir).door)
   } catch (err) {
-    logger.warn({ err }, 'this central must be stopped for a backup: nobody can ask it for its journal')
+    logger.warn({ err }, 'cannot open the backup socket; stop this central before you create a backup')
     return async () => undefined
   }
 }
@@ -273,7 +273,7 @@ export function refuseUnreachable({ link, advertise }: CentralOptions): void {
   if (advertise === undefined && (host === '0.0.0.0' || host === '::')) {
     throw new KonorError(
       'KONOR_ENGINE_PLAINTEXT',
-      `agents cannot connect to ${link}: say with --advertise where they reach this central`,
+      `agents cannot connect to ${link}: set --advertise to an address that they can reach`,
     )
   }
   if (advertise !== undefined) formatLinkAddress(parseLinkAddress(advertise))

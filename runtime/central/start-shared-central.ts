@@ -321,7 +321,7 @@ class SharedCentral {
     if (this.#log.unable === undefined) return
     this.#handOver
       ?.stepDown()
-      .catch((err: unknown) => this.#options.logger.warn({ err }, 'the lead was not let go in good order'))
+      .catch((err: unknown) => this.#options.logger.warn({ err }, 'could not step down gracefully'))
   }
 
   #leaderLink(): string | undefined {
@@ -378,7 +378,7 @@ class SharedCentral {
 }
 
 function noRole(): KonorError {
-  return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central takes up its role')
+  return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role')
 }
 
 /** For what centrals say to one another over HTTP. */

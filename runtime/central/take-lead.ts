@@ -107,8 +107,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
       isDeposed = true
       // At once, and not when its turn comes among `closers`: no effect begins any more.
       for (const stop of stops) stop()
-      if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING'))
-        logger.error({ err: cause }, 'this central cannot lead any more')
+      if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING')) logger.error({ err: cause }, 'lost leadership')
       options.onDeposed?.(cause)
     },
   })
@@ -123,9 +122,13 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   }
   const leadership = { leader, clusterId, boundMs, hasTakenOver: role === 'take-over' }
   if (isLooking) return { ...leadership, member: undefined }
-  logger.info({ cluster: clusterId, ...leader.position, replayed }, role ? 'takes over' : 'leads')
+  logger.info(
+    { cluster: clusterId, ...leader.position, replayed },
+    role ? 'took over as leader' : 'became the leader',
+  )
   const member = shared === undefined ? early : await openMember(options, boot, closers)
-  if (hasLost()) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'another central has claimed already')
+  if (hasLost())
+    throw new KonorError('KONOR_ENGINE_NO_LEADER', 'another central has already claimed leadership')
   const posting = postingFor(leader, clusterId)
   const stopRunner = runSteps(options, leader, posting, checks.stepFor(leader.view))
   stops.push(stopRunner)
@@ -190,7 +193,7 @@ function takeCheckpoints(
     if (!isAlone) return
     await checkpointer
       .take()
-      .catch((cause: unknown) => logger.warn({ err: cause }, 'no checkpoint on the way out'))
+      .catch((cause: unknown) => logger.warn({ err: cause }, 'could not create a checkpoint at shutdown'))
   }
 }
 
@@ -225,7 +228,7 @@ async function claim(
 ): Promise<void> {
   const system = { by: 'system', scopes: ['system'] }
   if (isStrict(leader.view) && access?.strict !== true)
-    logger.warn({}, 'strict access was on, and this central runs without --strict-access: it is off now')
+    logger.warn({}, 'strict access is now disabled, because this central runs without --strict-access')
   const mode = access === undefined ? {} : { access: { ...access } }
   await leader.submit(() => ({ input: { route: 'claim', ...system, body: { ...body, ...mode } } }))
   await arrival?.recorded()
@@ -234,5 +237,5 @@ async function claim(
     input: { route: 'bootstrap', ...system, body: { id: clusterId, keys: [key], ...mode } },
   }))
   if (leader.view.get(CLUSTER) === undefined)
-    throw new KonorError('KONOR_JOURNAL_CORRUPT', 'the journal holds no cluster after its bootstrap')
+    throw new KonorError('KONOR_JOURNAL_CORRUPT', 'the journal contains no cluster after bootstrap')
 }

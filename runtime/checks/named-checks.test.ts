@@ -21,10 +21,10 @@ test('a check that cannot work is refused, with the one mistake that it has', as
     const { errors } = (await first('POST', 'apply', policy)).body as { errors: { message: string }[] }
     return errors.map(({ message }) => message).join('|')
   }
-  t.regex(await told('{ program: /bin/true }'), /^expected a name that `konor up --check-program[^|]*$/)
+  t.regex(await told('{ program: /bin/true }'), /^expected a name defined by `konor up --check-program[^|]*$/)
   t.regex(
     await told('{ url: "http://localhost/health" }'),
-    /^expected a name that `konor up --check-url[^|]*$/,
+    /^expected a name defined by `konor up --check-url[^|]*$/,
   )
   t.regex(await told('{ metric: latencyMs, worseThanControl: 10% }'), /^waves have no control[^|]*$/)
 })

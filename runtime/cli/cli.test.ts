@@ -72,7 +72,7 @@ test('an address where nobody answers ends with 6 and says what to do', async t 
   const ran = await runKonor(tempDir(t), ['get', 'groups', '--url', `http://127.0.0.1:${await freePort()}`])
   t.is(ran.code, 6)
   t.is(ran.out, '')
-  t.regex(ran.err, /KONOR_CLI_UNREACHABLE[^]*next: Start one with `konor up`/)
+  t.regex(ran.err, /KONOR_CLI_UNREACHABLE[^]*next: Start central with `konor up`/)
 })
 
 test('JSON stands alone on standard output', async t => {

@@ -5,7 +5,10 @@ import { DB, startOffering } from './deployments.test.kit.ts'
 test('a deployment that fails, drifts, is held back and is deleted says so at each verb', async t => {
   const { cluster, konor, order, startRunner, world } = await startOffering(t)
   t.regex(await konor(0, 'describe catalog postgres'), /size +small \| large/)
-  t.regex(await konor(0, `${order} --dry-run`), /no engine plan.*\n {2}no agent with --engine script/)
+  t.regex(
+    await konor(0, `${order} --dry-run`),
+    /no engine plan.*\n {2}no eligible runner with --engine script/,
+  )
   await startRunner()
 
   world.set('fail')
@@ -32,7 +35,7 @@ test('a deployment that fails, drifts, is held back and is deleted says so at ea
   await konor(0, `wait deployment${DB} --for=paused`)
   await konor(4, `rollout promote ${DB} --plan 00000000`)
   await konor(0, `rollout abort ${DB} --wait`)
-  t.regex(await konor(1, `wait deployment${DB} --for=ready`), /what is declared was aborted/)
+  t.regex(await konor(1, `wait deployment${DB} --for=ready`), /the latest change was aborted/)
   await konor(0, `rollout undo ${DB} --wait`)
 
   await konor(0, `${order} size=large`)

@@ -33,7 +33,7 @@ test('from apply to a node that has applied, and back by one command', async t =
   t.is((await read('rate-limit')).out, '1000\n')
   t.regex(
     (await konor(['describe', 'group', 'payments'])).out,
-    /Held back\n {2}PATH[^\n]*\n {2}\/teams\/payments +1 +2/,
+    /Held paths\n {2}PATH[^\n]*\n {2}\/teams\/payments +1 +2/,
   )
   t.is((await konor(['rollout', 'status', 'payments'])).code, 0)
   t.regex((await konor(['get', 'jobs'])).out, /\/teams\/payments: set rate-limit +key\/admin +\d+s\n/)

@@ -141,5 +141,5 @@ test('the advice for a hung process is to restart it', async t => {
     return (await t.throwsAsync<KonorError>(follow(60_000))).help
   }
   t.regex((await helpFor('rejected: n1: shop did not answer in time')) ?? '', /Restart it/)
-  t.regex((await helpFor('rejected: n1: shop: no')) ?? '', /Correct the value/)
+  t.regex((await helpFor('rejected: n1: shop: no')) ?? '', /Fix the value/)
 })

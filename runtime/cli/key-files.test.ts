@@ -37,6 +37,6 @@ test('a key or secret that cannot be read is named, with the cause', async t => 
   ]) {
     const { code, err } = await runKonor(home, args)
     t.is(code, 2, err)
-    t.true(err.includes(`${file}: it is a folder`), err)
+    t.true(err.includes(`${file}: it is a directory`), err)
   }
 })

@@ -19,7 +19,7 @@ test('the log of central tells each change in one line, and counts a removed nod
   const central = await up('central', ['--log-level', 'debug'])
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   await agent('n1', (await konor(['token', 'create', 'payments', '-q'])).out.trim())
-  await pollUntil('the agent is linked', () => linesOf(central, /^an agent is linked$/).length > 0)
+  await pollUntil('the agent is linked', () => linesOf(central, /^agent connected$/).length > 0)
   const why = 'für den Ansturm: 50% more'
   const set = ['config', 'set', '/teams/payments', 'region=antarctica', '--wait', '-o', 'json']
   const job = JSON.parse((await konor([...set, '--message', why])).out) as JobView
@@ -30,7 +30,7 @@ test('the log of central tells each change in one line, and counts a removed nod
   t.is((await remove('n1', 'two%0Alines')).status, 400)
   await remove('n9', '')
   await remove('n1', '100% gone')
-  const closings = () => linesOf(central, /^a link is closed$/).filter(({ node }) => node !== 'n1')
+  const closings = () => linesOf(central, /^closed a link$/).filter(({ node }) => node !== 'n1')
   await pollUntil('the node came twice', () => closings().length >= 2)
   await central.stop()
 
@@ -39,7 +39,7 @@ test('the log of central tells each change in one line, and counts a removed nod
     { msg: 'a change succeeded', what: 'configset/teams/payments, group/payments', why: undefined },
     { msg: 'a change was made', action: 'token.create' },
     { action: 'config.change', why, groups: 'payments r2 committed', job: job.id, traceId: job.traceId },
-    { msg: 'a change was refused', what: 'node/n9', code: 'KONOR_ENGINE_NOT_FOUND' },
+    { msg: 'a change was rejected', what: 'node/n9', code: 'KONOR_ENGINE_NOT_FOUND' },
     { msg: 'a change was made', action: 'node.remove', what: 'node/n1', why: '100% gone' },
   ])
   t.is(changes.length, 5)

@@ -17,7 +17,7 @@ test('each way in which a file cannot be read has its reason and a next step of 
     readValues(readText(file(name, text), 'the configuration'), 'json', name)
   const cases: readonly (readonly [why: RegExp, next: RegExp, read: () => unknown])[] = [
     [/no such file/, /Check the path/, () => readText(join(home, 'gone.env'), 'the configuration')],
-    [/is a folder/, /Name a file/, () => readText(join(home, 'folder'), 'the configuration')],
+    [/is a directory/, /Specify a file/, () => readText(join(home, 'folder'), 'the configuration')],
     [
       /line 2 .*Latin-1/,
       /Save the file as UTF-8/,

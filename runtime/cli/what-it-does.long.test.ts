@@ -24,10 +24,10 @@ test('a change says what it does, and what stands in its way says how it goes on
   await konor(['freeze'])
   const frozen = await konor(limit(4000))
   t.is(frozen.code, 0)
-  t.regex(frozen.err, /is queued \(frozen since .*, by key\/admin: goes on after konor thaw\)\n$/)
+  t.regex(frozen.err, /is queued \(frozen since .* by key\/admin \(to continue, run konor thaw\)\)\n$/)
   const waiting = await konor(['rollout', 'retry', 'payments', '--wait', '--timeout', '1s'])
   t.is(waiting.code, 7)
-  t.regex(waiting.err, /is still queued; .*frozen since .* goes on after konor thaw\n/)
+  t.regex(waiting.err, /is still queued; .*frozen since .* \(to continue, run konor thaw\)\n/)
   await konor(['thaw'])
 
   const used = await konor(['delete', 'configset', '/teams/payments'])

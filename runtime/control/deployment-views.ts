@@ -170,7 +170,7 @@ export interface OverriddenOutputs {
 }
 
 export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
-  return `programs of ${group} get ${keys.join(', ')} from ${by}, not from this deployment: remove that there, or order with a prefix`
+  return `${by} overrides this deployment's ${keys.join(', ')} in group ${group}: remove the keys from ${by}, or set a prefix on the deployment`
 }
 
 /** Whether an engine's error asks for an order with a flag. A retry has no flags, so it would fail in the same way. */
@@ -179,7 +179,7 @@ export function advisesFlag(reason: string): boolean {
 }
 
 export function forgettingText(path: string): string {
-  return `to forget ${path} destroys nothing: what it made may live on, and cost money, until somebody removes it by hand`
+  return `forgetting ${path} does not destroy its resources: they may still exist and incur costs until you remove them manually`
 }
 
 /** An engine's own plan. */

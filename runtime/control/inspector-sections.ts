@@ -16,10 +16,10 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Deployments', path: '/deployments', key: 'd', area: 'Platform' },
   { title: 'Dependencies', path: '/dependencies', key: 'e', area: 'Platform' },
   { title: 'Sources', path: '/sources', key: 'i', area: 'Platform' },
-  { title: 'Actors', path: '/actors', key: 'a', area: 'Look back' },
-  { title: 'Audit', path: '/audit', key: 'u', area: 'Look back' },
-  { title: 'API keys', path: '/keys', key: 'k', area: 'Set up' },
-  { title: 'Begin', path: '/begin', key: 'b', area: 'Set up' },
+  { title: 'Actors', path: '/actors', key: 'a', area: 'History' },
+  { title: 'Audit', path: '/audit', key: 'u', area: 'History' },
+  { title: 'API keys', path: '/keys', key: 'k', area: 'Setup' },
+  { title: 'Get started', path: '/begin', key: 'b', area: 'Setup' },
 ] as const
 
 export type InspectorSection = (typeof INSPECTOR_SECTIONS)[number]

@@ -49,7 +49,7 @@ export function problemOf(error: KonorError, instance: string, traceId: string):
 /** What each exit code of the CLI says. */
 export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   0: 'ok',
-  1: 'difference or negative answer',
+  1: 'differences found, or a negative result',
   2: 'usage',
   3: 'not found',
   4: 'conflict or stale',
@@ -57,7 +57,7 @@ export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   6: 'unreachable',
   7: 'timed out',
   8: 'rollout or job failed',
-  9: 'a policy is bounded: neither proved nor refuted',
+  9: 'policy check inconclusive: it reached a limit',
   20: 'internal',
 }
 
@@ -76,11 +76,11 @@ ${spec.help}
 |---|---|
 | HTTP status | ${spec.status} |
 | Exit code of \`konor\` | ${spec.exit} (${EXIT_MEANINGS[spec.exit] ?? 'other'}) |
-| Retryable unchanged | ${spec.retryable ? 'yes' : 'no'} |
+| Retryable | ${spec.retryable ? 'yes' : 'no'} |
 `
 }
 
 /** What is told to a writer who has waited in vain: nobody knows whether the record is in the journal. */
-export function undecided(why = 'too many servers of the journal are away'): KonorError {
-  return new KonorError('KONOR_ENGINE_UNDECIDED', `it is not known yet whether this was written: ${why}`)
+export function undecided(why = 'too many journal servers are unreachable'): KonorError {
+  return new KonorError('KONOR_ENGINE_UNDECIDED', `the outcome of the write is unknown: ${why}`)
 }

@@ -57,7 +57,10 @@ for (const verdict of ['inconclusive', 'unknown']) {
     t.is(story.committed, 1)
     const { view } = story.engine.leader
     const job = view.get(jobAddress(story.engine.group('web').candidate?.job ?? ''))
-    t.regex((job && jobView(view, job, 1).reason) ?? '', /`?konor rollout promote web`? .*decides/)
+    t.regex(
+      (job && jobView(view, job, 1).reason) ?? '',
+      /run konor rollout promote web or konor rollout abort web/,
+    )
     await story.engine.submit(ADMIN, 'control', { group: 'web', action: 'promote' })
     t.deepEqual(await story.passWave(2), NODES)
     t.is(story.committed, 2)

@@ -354,7 +354,7 @@ test('an edit of a path that groups run in different versions says from which on
   await engine.applied('web', 3, 'n1')
   await engine.applied('api', 2, 'n2')
   const refused = await t.throwsAsync(edit(), { code: 'KONOR_ENGINE_VERSIONS_DIFFER' })
-  t.regex(refused.message, /version 2 in api and as version 1 in web/)
+  t.regex(refused.message, /version 2 in api and version 1 in web/)
   await edit(2)
   t.is(engine.group('web').candidate?.pins['/a']?.version, 3)
   await engine.stop()

@@ -124,7 +124,7 @@ test('a follower refuses writes, and names who leads', async t => {
   const { follower } = await follow(log)
   const error = await t.throwsAsync(follower.submit())
   t.true(isKonorError(error, 'KONOR_ENGINE_NO_LEADER'))
-  t.regex(error?.message ?? '', /not known/)
+  t.regex(error?.message ?? '', /the leader is unknown/)
   const leader = await TestEngine.start(log.open())
   await leader.submit({ principal: 'system', scopes: ['system'] }, 'claim', { central: 'central-2' })
   t.is(follower.leader, undefined, 'only a claim of a later epoch says who leads')

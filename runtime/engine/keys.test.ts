@@ -26,7 +26,7 @@ test('what a key may change is decided in the fold, whatever its request claims'
   }
   await freezeAs('ana')
   await freezeAs('guest')
-  await t.throwsAsync(freezeAs('board'), { code: 'KONOR_ENGINE_DENIED', message: /may only read/ })
+  await t.throwsAsync(freezeAs('board'), { code: 'KONOR_ENGINE_DENIED', message: /is read-only/ })
   engine.clock.advanceBy(DAY_MS)
   await t.throwsAsync(freezeAs('guest'), { code: 'KONOR_ENGINE_DENIED', message: /has expired/ })
 

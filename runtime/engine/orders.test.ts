@@ -32,7 +32,7 @@ test('outputs overwrite no entry that people wrote', async t => {
   const { apply, tell, stack } = await start(t)
   await apply('ConfigSet', { path: STACK_PATH }, { entries: { size: 9 } })
   await tell('order 1', ...MAKE)
-  t.regex(stack()?.trouble?.reason ?? '', /has size already/)
+  t.regex(stack()?.trouble?.reason ?? '', /already has the key size/)
 })
 
 test("a group's manifest keeps the outputs also beside an edit of keys, as in a request", async t => {

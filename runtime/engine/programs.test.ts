@@ -64,7 +64,7 @@ test('a program that is gone has not applied: the rollout waits for it by name, 
   const { rollout, committed, counts } = viewOf(engine)
   t.is(committed?.revision, 1)
   t.like(rollout, { by: 'programs', counts: { applied: 1, has: 2 } })
-  t.regex(rollout?.waitsFor ?? '', /billing on n2 is gone since/)
+  t.regex(rollout?.waitsFor ?? '', /billing on n2 has been down since/)
   t.like(counts, { programs: 2 })
   engine.clock.advanceBy(11 * MINUTE)
   await engine.quiet()

@@ -120,15 +120,15 @@ test('an edit that repeats a rolled-back value is delivered after it had to queu
 test('a queued job names the job that blocks it and the command that ends the wait', async t => {
   const { engine, reads, writes, set, rolling } = await busy()
   const queued = await set({ b: 3 })
-  const lock = `waits for the lock group/web, held by job ${rolling}`
+  const lock = `waiting for the lock group/web, held by job ${rolling}`
   t.like(reads.job(queued), {
-    reason: `${lock}, which is rolling out revision 2; end the wait with: konor rollout abort web`,
+    reason: `${lock}, which is rolling out revision 2 (to end the wait, run konor rollout abort web)`,
     blockedBy: { job: rolling, group: 'web', command: 'konor rollout abort web' },
   })
   await writes.rollout('web', 'pause', ADMIN)
-  t.is(reads.job(queued).reason, `${lock}, which is paused; end the wait with: konor rollout abort web`)
+  t.is(reads.job(queued).reason, `${lock}, which is paused (to end the wait, run konor rollout abort web)`)
   await writes.rollout('web', 'abort', ADMIN)
-  t.is(reads.job(queued).reason, `${lock}, which is rolling back; the wait ends automatically`)
+  t.is(reads.job(queued).reason, `${lock}, which is rolling back (the wait ends automatically)`)
   await engine.stop()
 })
 
@@ -139,6 +139,6 @@ test('a job behind another queued job names the rollout at the front', async t =
   const both = await engine.apply(`${declare('two', 'eventual', '/api', 'api')}---${declare('two')}`)
   const last = await writes.changeEntries({ path: '/api', set: { a: 1 }, remove: [] }, ADMIN)
   t.like(reads.job(last.id).blockedBy, { job: rolling, command: 'konor rollout abort web' })
-  t.true(last.reason?.includes(`held by job ${both}, which waits for the lock group/web`))
+  t.true(last.reason?.includes(`held by job ${both}, which is waiting for the lock group/web`))
   await engine.stop()
 })

@@ -44,7 +44,7 @@ function schemasForNothing(view: StateView, documents: readonly ManifestDocument
     .filter(({ path }) => !known.has(path))
     .map(({ name, path }) => {
       const near = [...known].filter(one => one.startsWith(`${name}/`))
-      return `Namespace ${name} has a schema for ${path} alone, where no ConfigSet is${hintFor(path, near)}`
+      return `Namespace ${name} sets a schema for ${path}, but no ConfigSet exists at that path${hintFor(path, near)}`
     })
 }
 
@@ -65,7 +65,7 @@ function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): 
       .filter(team => !known.has(team))
       .map(
         team =>
-          `Namespace ${name} gives a role to ${team}, which no Team declares and no key is in${hintFor(team, known)}`,
+          `Namespace ${name} grants a role to team ${team}, which has no Team resource and no API keys${hintFor(team, known)}`,
       )
   })
 }

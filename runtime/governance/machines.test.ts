@@ -58,7 +58,7 @@ test('a selector takes nodes by what tokens bound, says so first, and leaves a t
   const { nodes } = (await first('POST', 'diff', manifests(selecting('role: db')))).body
   t.deepEqual(nodes, [{ group: 'shop', joining: ['db'], leaving: ['n1'] }])
   await first('POST', 'freeze', {})
-  t.regex((await apply(first, selecting('role: db'))).body.detail, /a freeze holds/)
+  t.regex((await apply(first, selecting('role: db'))).body.detail, /the cluster is frozen/)
   await first('POST', 'thaw', {})
   await apply(first, selecting('role: db'))
   t.deepEqual(await members(first, 'shop'), ['db by labels', 'n2 by token'])
@@ -91,7 +91,7 @@ async function runningShop(t: ExecutionContext) {
 test('a selector is refused that would match nobody any more, or hand out a path that was dropped', async t => {
   const { first } = await runningShop(t)
   const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
-  t.regex(typo.body.detail, /role=wbe, which matches no node.*omit spec\.nodes/)
+  t.regex(typo.body.detail, /role=wbe matches no node.*omit spec\.nodes/)
   const both = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
   t.regex(both.body.detail, /still runs \/shop/)
   await apply(first, group('shop', '/open', 'nodes: {role: web}'))

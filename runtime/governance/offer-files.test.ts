@@ -17,7 +17,7 @@ test('spec.files has the limits of a module folder, and the rest of an offer kee
   t.is((await apply(filesOf(1, OFFER_BYTES_MAX))).status, 202)
   t.is((await apply(filesOf(OFFER_FILES_MAX, 200))).status, 202)
   for (const tooMuch of [filesOf(1, OFFER_BYTES_MAX + 1), filesOf(OFFER_FILES_MAX + 1, 1)])
-    t.regex((await apply(tooMuch)).body.detail, /at most 2000 of 8388608/)
+    t.regex((await apply(tooMuch)).body.detail, /the limits are 2000 files and 8388608 bytes/)
   const form = { description: 'x'.repeat(DOCUMENT_BYTES_MAX) }
   t.regex(JSON.stringify((await apply({ ...filesOf(1, 1), form })).body), /at most 262144 bytes/)
 })

@@ -227,7 +227,7 @@ test('more groups than a token holds are not no groups: teams stay for a week, a
   for (const day of [1, 3, 6]) t.truthy(await control.meet({ ...untold, issuedAtMs: day * dayMs }), `${day}`)
   t.regex(
     control.principalOf({ person: di.name })?.warning ?? '',
-    /those of 1970-01-01, and end on 1970-01-08/,
+    /date from 1970-01-01 and expire on 1970-01-08/,
   )
   const bare = { name: di.name, subject: di.subject, claims: {} }
   t.truthy(await control.meet({ ...bare, issuedAtMs: 6.2 * dayMs }), 'a program with a token that says less')
@@ -246,7 +246,10 @@ test('more groups than a token holds are not no groups: teams stay for a week, a
   const cy = await as({ sub: '20', email: 'ed@example.com', ...elsewhere })
   const refused = await cy('GET', 'whoami')
   t.is(refused.status, 403)
-  t.regex(refused.body.detail, /keeps groups to itself.* assigned to the application, or app roles/)
+  t.regex(
+    refused.body.detail,
+    /omitted groups from the token.* assigned to the application, or use app roles/,
+  )
 })
 
 test('a browser signs in at the provider, comes back with proof, and is signed in here', async t => {

@@ -303,7 +303,7 @@ export function hiddenAt(view: StateView, principal: string, path: string): bool
 export function kept(what: string): KonorError {
   return new KonorError(
     'KONOR_ENGINE_DENIED',
-    `you have no role that shows ${what}: ask its owner, or who has the first key of the cluster`,
+    `permission denied: your roles do not allow you to view ${what}. Contact the owner or an operator`,
   )
 }
 

@@ -93,14 +93,14 @@ test('what somebody may not do, and why, is said before they try', async t => {
   const { first, ana, bo, di, ask } = await app(t)
   const id = await ask(di, { limit: 2 })
   const unless = async (by: Ask) => (await by('GET', `requests/${id}`)).body['unless']
-  t.regex((await unless(di)).approve, /wrote a part/)
+  t.regex((await unless(di)).approve, /is an author of request/)
   t.regex((await unless(di)).publish, /has the editor role at \/app, but this requires publisher/)
   t.deepEqual(Object.keys(await unless(bo)), ['withdraw'])
   await bo('POST', `requests/${id}/approve`)
   t.is((await unless(bo)).approve, 'you have already approved this request')
   const about = async (by: Ask, address: string) =>
     (await by('GET', `whoami?about=${address}`)).body['unless']
-  t.regex(await about(di, 'group/web'), /needs publisher/)
+  t.regex(await about(di, 'group/web'), /requires publisher/)
   t.deepEqual(
     [await about(ana, 'group/web'), await about(di, 'configset/app'), await about(first, 'node/none')],
     [undefined, undefined, undefined],
@@ -180,7 +180,7 @@ test('a draft may be wrong, and says what is; nobody can ask for its review', as
   )
   t.like(await first('PUT', 'config/text/a', { value: `${'a'.repeat(40)}!` }), {
     status: 422,
-    body: { errors: [{ message: 'takes too long to check: look for a slow pattern in the schema' }] },
+    body: { errors: [{ message: 'takes too long to validate: check the schema for a slow pattern' }] },
   })
   t.is((await first('PUT', 'config/text/a', { value: 'aaa' })).status, 202)
   for (const quick of ['^[a-z]+(-[a-z0-9]+)*$', '^([a-z]+\\.)+[a-z]+$', '(a+)?'])
@@ -269,8 +269,11 @@ test('a request says which version it starts from, where groups run different on
   })
   const stale = (await ana('GET', `requests/${before}`)).body
   t.is(stale.state, 'stale')
-  t.regex(stale.reason, /version 2 in web and as version 1 in twin: say which one/)
-  t.regex((await ask({ set })).body['detail'], /version 2 in web and as version 1 in twin: say which one/)
+  t.regex(stale.reason, /version 2 in web and version 1 in twin\): choose the base version/)
+  t.regex(
+    (await ask({ set })).body['detail'],
+    /version 2 in web and version 1 in twin\): choose the base version/,
+  )
   const found = (await ask({ set, from: 1 })).body
   t.like(found, { state: 'pending-review', changes: [{ from: 1 }] })
   t.like(await publish(found['id']), { state: 'published' })

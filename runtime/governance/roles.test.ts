@@ -241,7 +241,7 @@ test('a team that nobody is in or declares is warned of, and not refused', async
   const namespace = (team: string) => `Namespace /shop { roles: { editor: [${team}, shop-devs, everyone] } }`
   const slip = manifests(namespace('shop-laeds'), 'Team shop-leads { members: [bo] }')
   const warnings = [
-    'Namespace /shop gives a role to shop-laeds, which no Team declares and no key is in (did you mean "shop-leads"?)',
+    'Namespace /shop grants a role to team shop-laeds, which has no Team resource and no API keys (did you mean "shop-leads"?)',
   ]
   t.like((await first('POST', 'diff', slip)).body, { warnings })
   t.like((await first('POST', 'apply?dryRun=true', slip)).body, { diff: { warnings } })
@@ -334,21 +334,21 @@ test('a schema for a path that no ConfigSet can have is refused, with the path t
       ),
     )
   for (const [place, expected] of [
-    ['/stripe', 'expected "stripe", the path from /shop'],
-    ['stripe/', 'expected "stripe", the path from /shop'],
-    ['./stripe//eu', 'expected "stripe/eu", the path from /shop'],
-    ['/shop/stripe', 'expected "stripe", the path from /shop'],
-    ['Stripe', 'expected "stripe", the path from /shop'],
-    ['.', 'expected "", which is /shop itself'],
-    ['/', 'expected "", which is /shop itself'],
-    ['/shop', 'expected "", which is /shop itself'],
+    ['/stripe', 'expected "stripe", the path relative to /shop'],
+    ['stripe/', 'expected "stripe", the path relative to /shop'],
+    ['./stripe//eu', 'expected "stripe/eu", the path relative to /shop'],
+    ['/shop/stripe', 'expected "stripe", the path relative to /shop'],
+    ['Stripe', 'expected "stripe", the path relative to /shop'],
+    ['.', 'expected "" to refer to /shop itself'],
+    ['/', 'expected "" to refer to /shop itself'],
+    ['/shop', 'expected "" to refer to /shop itself'],
     ['..', 'expected a path below /shop, without ".."'],
     ['../other', 'expected a path below /shop, without ".."'],
     [
       'stripe/*',
-      'expected the path of one ConfigSet from /shop: a schema for all of them is "schema: /schemas/…"',
+      'expected one ConfigSet path relative to /shop, without wildcards. To use one schema for all ConfigSets, write "schema: /schemas/…"',
     ],
-    ['two words', /^expected a path from \/shop, such as "stripe"/],
+    ['two words', /^expected a path relative to \/shop, such as "stripe"/],
   ] as const) {
     const { status, body } = await apply(place)
     t.is(status, 422, place)
@@ -362,7 +362,9 @@ test('a schema for a path that no ConfigSet can have is refused, with the path t
   ] as const) {
     t.like(await apply(place), {
       status: 202,
-      body: { warnings: [`Namespace /shop has a schema for /${path} alone, where no ConfigSet is`] },
+      body: {
+        warnings: [`Namespace /shop sets a schema for /${path}, but no ConfigSet exists at that path`],
+      },
     })
     await first('PUT', `config/${path}/pin`, { value: 'hidden' })
     t.regex(JSON.stringify((await first('GET', `config/${path}/pin`)).body.value), /^\{"\$sealed"/)

@@ -49,7 +49,7 @@ test('a rule refuses an order and its retry in its own words, and lets the deplo
   const { engine, rule, tell, stack } = await start(t)
   await tell(...MAKE)
   await rule('deployment.with.size > 1')
-  const refusal = { code: 'KONOR_ENGINE_RULE_DENIED', message: /rule \/stacks\/a denies it: Not so\./ }
+  const refusal = { code: 'KONOR_ENGINE_RULE_DENIED', message: /denied by rule \/stacks\/a: Not so\./ }
   await t.throwsAsync(
     engine.apply(manifests('Deployment /stacks/new { uses: db, with: { size: 1 } }')),
     refusal,
@@ -73,7 +73,7 @@ test('a rule that reads the plan fails the order at its plan, also that of a del
   t.truthy(made)
   for (const deed of ['order 2', 'delete'] as const) {
     await tell(deed, 'assign', 'replace', 'promote', 'assign', 'done')
-    t.is(stack()?.trouble?.reason, 'rule /stacks/a denies it: Not so.')
+    t.is(stack()?.trouble?.reason, 'denied by rule /stacks/a: Not so.')
     t.deepEqual(stack()?.touched, made)
   }
 })

@@ -101,7 +101,7 @@ export function refuseMisfits(
   const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''
   throw new KonorError(
     'KONOR_ENGINE_INVALID',
-    `${path} does not fit ${found.at}: ${first.pointer} ${first.message}${more}`,
+    `${path} does not match schema ${found.at}: ${first.pointer} ${first.message}${more}`,
     { errors: problems.slice(0, PROBLEMS_MAX), details: { path, schema: found.at } },
   )
 }

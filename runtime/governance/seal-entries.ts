@@ -99,9 +99,13 @@ function encryptedIn(wish: SealEntries, entries: readonly string[]): ReadonlySet
   const encrypted = encryptedAt(wish, found, entries)
   const refused = unseal.find(entry => encrypted.has(entry))
   if (refused === undefined) return encrypted
-  throw new KonorError('KONOR_ENGINE_INVALID', `${refused} of ${path} stays sealed: ${found.at} says so`, {
-    details: { path, key: refused, schema: found.at },
-  })
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `cannot unseal ${refused} in ${path}: schema ${found.at} requires it to be sealed`,
+    {
+      details: { path, key: refused, schema: found.at },
+    },
+  )
 }
 
 function encryptedAt(
@@ -149,7 +153,7 @@ function plainAddress(before: readonly NotifySpec[], shown: string): string {
   if (address !== undefined && there.size === 1) return address
   const why =
     there.size === 0
-      ? 'stands for no address that this Namespace has: give the address itself'
-      : `may be any of ${there.size} addresses: run 'konor seal renew', and take what the Namespace shows then`
+      ? 'does not match any webhook URL of this Namespace: specify the full URL'
+      : `matches ${there.size} webhook URLs: run 'konor seal renew', then use the value that the Namespace shows`
   throw new KonorError('KONOR_ENGINE_INVALID', `${shown} ${why}`, { details: { url: shown } })
 }

@@ -19,7 +19,7 @@ test('what is shown of an address stands for no other one', t => {
   const invalid = (message: RegExp) => ({ code: 'KONOR_ENGINE_INVALID', message })
   const sealed = sealNotify(seals, [], [{ url: PLAIN }])
   for (const before of [[], [{ url: 'https://other.example/of-theirs' }], sealed])
-    t.throws(() => sealNotify(seals, before, shown), invalid(/give the address itself$/))
+    t.throws(() => sealNotify(seals, before, shown), invalid(/specify the full URL$/))
   const two = [{ url: PLAIN }, { url: `${PLAIN}/too` }]
   t.throws(() => sealNotify(seals, two, shown), invalid(/konor seal renew/))
 })

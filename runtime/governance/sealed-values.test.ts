@@ -112,7 +112,7 @@ test('what was in plain is sealed where it is; in plain again it needs its value
   const { first } = await app(t)
   const patch = (body: object) => first('PATCH', 'config/app/', body)
   const looks = (key: string) => [
-    `nothing seals ${key} of /app, which looks like a secret: konor config set /app KEY=VALUE --seal`,
+    `${key} in /app looks like a secret but is not sealed: use konor config set /app KEY=VALUE --seal`,
   ]
   t.deepEqual((await patch({ set: { token: 'abc', 'token-ttl': '5m' } })).body['warnings'], looks('token'))
   t.like(await patch({ seal: ['token'] }), { status: 202, body: { warnings: undefined } })
@@ -180,8 +180,8 @@ test('a value that is plain or too old is told, and who changes it has it sealed
     ),
   )
   const warning = async () => (await first('GET', 'config/app/password')).body['warning']
-  t.regex(await warning(), /is plain/)
-  t.regex((await first('GET', 'config/app/')).body['warnings'].password, /is plain/)
+  t.regex(await warning(), /was stored as plaintext/)
+  t.regex((await first('GET', 'config/app/')).body['warnings'].password, /was stored as plaintext/)
   await first('PUT', 'config/app/limit', { value: 2 })
   t.is(await warning(), undefined, 'any change of the path seals it')
   aheadMs = 90 * 24 * 60 * 60 * 1_000

@@ -31,7 +31,8 @@ async function begun(t: Parameters<typeof governed>[0]) {
 test('who makes a schema stricter hears which values break it, as far as they may look', async t => {
   const { first, ana } = await begun(t)
   const stricter = manifests(STRICT)
-  const told = 'values that are there do not fit /rules: /till (code). They stay until somebody changes them'
+  const told =
+    'existing values do not match schema /rules: /till (code). They remain in use until you change them'
   t.deepEqual((await ana('POST', 'diff', stricter)).body['warnings'], [told])
   t.deepEqual((await ana('POST', 'apply?dryRun=true', stricter)).body['diff'].warnings, [told])
   const all = (await first('POST', 'diff', stricter)).body['warnings']
@@ -39,11 +40,11 @@ test('who makes a schema stricter hears which values break it, as far as they ma
   t.deepEqual((await ana('POST', 'apply', stricter)).body['warnings'], [told])
   t.is((await ana('POST', 'apply', stricter)).body['warnings'], undefined, 'nothing became stricter')
   t.like((await ana('GET', 'config/till/')).body, {
-    warnings: { code: 'does not fit /rules: expected at least 3 characters' },
+    warnings: { code: 'does not match schema /rules: expected at least 3 characters' },
   })
   const bound = manifests('Schema /keys { schema: { required: [key] } }', 'Namespace /shop { schema: /keys }')
   t.deepEqual((await first('POST', 'apply', bound)).body['warnings'], [
-    'values that are there do not fit /keys: /shop (expected the field "key"). They stay until somebody changes them',
+    'existing values do not match schema /keys: /shop (expected the field "key"). They remain in use until you change them',
   ])
 })
 

@@ -28,12 +28,12 @@ test('a token is good that this provider signed, for this cluster, and that has 
   // Clocks are a little apart.
   await t.notThrowsAsync(verify({ nbf: nowMs / 1_000 + 50 }))
   for (const [claims, why] of [
-    [{ aud: 'another-client' }, /its claim aud/],
-    [{ iss: 'http://127.0.0.1:1' }, /its claim iss/],
+    [{ aud: 'another-client' }, /the aud claim/],
+    [{ iss: 'http://127.0.0.1:1' }, /the iss claim/],
     [{ exp: nowMs / 1_000 - 61 }, /has expired/],
-    [{ nbf: nowMs / 1_000 + 70 }, /its claim nbf/],
-    [{ email: undefined }, /no claim email .*sub: see --oidc-name-claim/],
-    [{ email: 'ana b@example.com' }, /is no name/],
+    [{ nbf: nowMs / 1_000 + 70 }, /the nbf claim/],
+    [{ email: undefined }, /no email claim .*sub\): check --oidc-name-claim/],
+    [{ email: 'ana b@example.com' }, /is not a valid user name/],
     [{ email_verified: false }, /has not verified/],
   ] as const)
     await t.throwsAsync(verify(claims), { code: 'KONOR_API_UNAUTHENTICATED', message: why })
@@ -53,7 +53,7 @@ test('keys rotate, and a provider that is away is asked again after a while', as
   await provider.verify(old)
   await at.rotate()
   await t.notThrowsAsync(provider.verify(await at.token(ANA, nodeClock.wallMs())))
-  await t.throwsAsync(provider.verify(old), { message: /does not know the key/ })
+  await t.throwsAsync(provider.verify(old), { message: /signed with a key that .* does not publish/ })
   const clock = new VirtualClock()
   const lost = new OidcProvider(settingsFor(`${at.issuer}/elsewhere`), clock)
   const token = await at.token(ANA, clock.wallMs())

@@ -148,7 +148,7 @@ export class OidcProvider implements IdentityProvider {
     config.timeout = TIMEOUT_SECONDS
     config[client.customFetch] = outboundFetch
     if (isPlain) client.allowInsecureRequests(config)
-    if (described.jwks_uri === undefined) throw new TypeError('it names no keys (jwks_uri)')
+    if (described.jwks_uri === undefined) throw new TypeError('its discovery document has no jwks_uri')
     const keys = createRemoteJWKSet(new URL(described.jwks_uri), {
       timeoutDuration: TIMEOUT_SECONDS * 1_000,
       cooldownDuration: this.#keysPauseMs,
@@ -160,32 +160,31 @@ export class OidcProvider implements IdentityProvider {
   /** Whether the token is at fault, or the provider. Causes are dropped: they hold tokens and codes. */
   #understood(thrown: unknown): KonorError {
     if (thrown instanceof KonorError) return thrown
-    if (thrown instanceof errors.JWTExpired) return refused('it has expired')
+    if (thrown instanceof errors.JWTExpired) return refused('the token has expired')
     if (thrown instanceof errors.JWTClaimValidationFailed)
-      return refused(`its claim ${thrown.claim} is not what is expected here`)
+      return refused(`the ${thrown.claim} claim has an unexpected value`)
     if (thrown instanceof errors.JWKSNoMatchingKey)
-      return refused(`${this.name} does not know the key that signed it`)
+      return refused(`the token was signed with a key that ${this.name} does not publish`)
     if (thrown instanceof errors.JWTInvalid || thrown instanceof errors.JWSInvalid)
-      return refused('it cannot be read')
-    if (thrown instanceof errors.JWSSignatureVerificationFailed) return refused('its signature is wrong')
+      return refused('the token is malformed')
+    if (thrown instanceof errors.JWSSignatureVerificationFailed)
+      return refused('the token signature is invalid')
     if (thrown instanceof errors.JOSEAlgNotAllowed || thrown instanceof errors.JOSENotSupported)
-      return refused('it is signed in a way that is not taken')
+      return refused('the token uses an unsupported signing algorithm')
     if (thrown instanceof client.AuthorizationResponseError)
-      return refused(`${this.name} refused the sign-in (${thrown.error})`)
+      return refused(`${this.name} denied the sign-in (${thrown.error})`)
     if (thrown instanceof client.ResponseBodyError && thrown.error === 'invalid_client')
-      return this.#away(
-        new Error('it does not know this client by its id and secret (--oidc-client-secret-file)'),
-      )
+      return this.#away(new Error('the client ID or secret is invalid (check --oidc-client-secret-file)'))
     if (thrown instanceof client.ResponseBodyError)
-      return refused(`${this.name} did not take the sign-in any more (${thrown.error}): begin again`)
+      return refused(`${this.name} no longer accepts this sign-in (${thrown.error}): sign in again`)
     if (thrown instanceof client.ClientError && OF_ANOTHER.has(thrown.code ?? ''))
-      return refused('this browser comes back from another sign-in: begin again')
+      return refused('the response belongs to a different sign-in attempt: sign in again')
     return this.#away(thrown)
   }
 
   #away(thrown: unknown): KonorError {
     const why = reasonOf(thrown)
-    return new KonorError('KONOR_API_PROVIDER_AWAY', `${this.name} cannot say who you are now: ${why}`)
+    return new KonorError('KONOR_API_PROVIDER_AWAY', `cannot verify your identity with ${this.name}: ${why}`)
   }
 }
 
@@ -194,7 +193,7 @@ export function reasonOf(thrown: unknown): string {
   let found = thrown
   while (found instanceof Error && found.cause instanceof Error) found = found.cause
   const { code, message } = found as { readonly code?: unknown; readonly message?: unknown }
-  return String(code ?? message ?? 'it does not answer as it should')
+  return String(code ?? message ?? 'unexpected response')
 }
 
 /** Whom verified claims are about. `nameClaim` says which of them is their name. */
@@ -202,14 +201,16 @@ function personIn(claims: Claims, nameClaim: string): VerifiedToken {
   const named = claims[nameClaim]
   if (named === undefined) {
     const has = Object.keys(claims).sort().join(', ')
-    throw refused(`it has no claim ${nameClaim} to know you by, only ${has}: see --oidc-name-claim`)
+    throw refused(
+      `the token has no ${nameClaim} claim for the user name (found ${has}): check --oidc-name-claim`,
+    )
   }
   if (typeof named !== 'string' || !isPersonName(named))
     throw refused(
-      `its claim ${nameClaim} is no name: expected up to 256 characters, no spaces and no slashes`,
+      `the ${nameClaim} claim is not a valid user name: expected at most 256 characters, without spaces or slashes`,
     )
   if (nameClaim === 'email' && claims['email_verified'] === false)
-    throw refused('the provider says that it has not verified the address in it')
+    throw refused('the identity provider has not verified the email address')
   const { iat, exp } = claims as { readonly iat: number; readonly exp: number }
   // Addresses are written in many ways, and mean one person.
   const name = nameClaim === 'email' ? named.toLowerCase() : named
@@ -244,5 +245,5 @@ function untoldIn(claims: Claims): { readonly untold?: readonly string[] } {
 }
 
 export function refused(why: string): KonorError {
-  return new KonorError('KONOR_API_UNAUTHENTICATED', `this token is not good here: ${why}`)
+  return new KonorError('KONOR_API_UNAUTHENTICATED', `authentication failed: ${why}`)
 }

@@ -39,15 +39,16 @@ const OFFLINE = 'offline_access'
 
 /** What to do about the refusals that a person can mend. */
 const ADVICE: Readonly<Record<string, string>> = {
-  access_denied: 'the sign-in was declined there',
-  expired_token: 'the code was not entered in time',
+  access_denied: 'the sign-in was declined at the identity provider',
+  expired_token: 'the code expired before it was entered',
   invalid_client:
-    'it does not accept this client for this way of signing in; try the other of --device and --browser, or see --oidc-cli-client-id and --oidc-cli-client-secret-file of central',
-  invalid_request: 'if the client has a secret, central needs --oidc-cli-client-secret-file',
-  invalid_scope: 'it does not allow a requested scope; see --oidc-scope of central',
-  invalid_grant: 'the sign-in has ended there',
-  not_allowed: 'this user or client may not have offline tokens',
-  unauthorized_client: 'this client may not sign in this way; try the other of --device and --browser',
+    "the client is not accepted for this sign-in method. Switch between --device and --browser, or check central's --oidc-cli-client-id and --oidc-cli-client-secret-file",
+  invalid_request: 'if the client has a secret, start central with --oidc-cli-client-secret-file',
+  invalid_scope: "a requested scope is not allowed. Check central's --oidc-scope",
+  invalid_grant: 'the session at the identity provider has ended',
+  not_allowed: 'this user or client is not allowed to use offline tokens',
+  unauthorized_client:
+    'the client is not allowed to use this sign-in method. Switch between --device and --browser',
 }
 
 /**
@@ -210,9 +211,11 @@ async function asking<Answer>(host: string, ask: () => Promise<Answer>): Promise
   } catch (thrown) {
     const error = refusalIn(thrown)
     if (error === undefined)
-      throw new KonorError('KONOR_API_PROVIDER_AWAY', `${host} cannot sign you in now: ${reasonOf(thrown)}`)
+      throw new KonorError('KONOR_API_PROVIDER_AWAY', `cannot sign in at ${host}: ${reasonOf(thrown)}`)
     const advice = Object.hasOwn(ADVICE, error) ? `: ${ADVICE[error]}` : ''
-    throw new KonorError('KONOR_CLI_LOGIN', `${host} refused (${error})${advice}`, { details: { error } })
+    throw new KonorError('KONOR_CLI_LOGIN', `${host} denied the sign-in (${error})${advice}`, {
+      details: { error },
+    })
   }
 }
 

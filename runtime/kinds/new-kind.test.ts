@@ -112,7 +112,7 @@ test.serial('a kind of one file goes from its manifest to every surface, and out
   t.deepEqual(Object.keys(paths['/api/v1/crews/{name}']), ['get', 'delete'])
   t.like(components.schemas.Crew.properties, { members: { type: 'array' }, version: { type: 'integer' } })
 
-  t.regex(await konor('get', 'crews'), /^NAME +MEMBERS +VERSION +DECLARED\nnight +ana +2 /)
+  t.regex(await konor('get', 'crews'), /^NAME +MEMBERS +VERSION +UPDATED\nnight +ana +2 /)
   t.is(await konor('get', 'berths', '-o', 'name'), 'berth/harbour/north\n')
   for (const [index, args] of [['crews'], ['berths'], ['berth', '/harbour/north']].entries()) {
     const printed = join(home, `printed-${index}.yaml`)
@@ -134,7 +134,7 @@ test.serial('deleting compares and sets, and spares what is referred to', async 
   const alone = MANIFEST.slice(0, MANIFEST.indexOf('---'))
   writeFileSync(join(home, 'alone.yaml'), alone)
   await t.throwsAsync(konor('apply', '-f', join(home, 'alone.yaml')), {
-    message: /crew\/night.*not declared/s,
+    message: /crew\/night.*does not exist/s,
   })
   await konor('apply', '-f', file, '--wait')
   t.like(await api('DELETE', 'crews/night'), { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })

@@ -39,7 +39,7 @@ export interface PlainKind<Spec> {
 }
 
 /** The field `namespace` in the view of a document that has an owner. */
-export const owningNamespace = text('the Namespace that owns it')
+export const owningNamespace = text('the Namespace that owns the resource')
 
 export const namespaceColumn: Column<object> = {
   title: 'NAMESPACE',
@@ -51,7 +51,10 @@ export const namespaceColumn: Column<object> = {
 const OWN = { kind: text(), labels: mapOf(text()), version: integer, updatedAt: time, by: text() }
 
 /** The field `source` of a document that a source owns. */
-export const fromSource = object({ name: text(), file: text() }, { commit: text('that brought it as it is') })
+export const fromSource = object(
+  { name: text(), file: text() },
+  { commit: text('the commit that last changed the resource') },
+)
 
 export const sourceColumn: Column<object> = {
   title: 'SOURCE',
@@ -115,7 +118,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
         return { items: items.map(one => named(control, one)), next }
       },
       one: (control, name) => named(control, control.document(singular, name)),
-      summaries: { list: `Every ${kind}`, one: `One ${kind}`, remove: `Delete a ${kind}` },
+      summaries: { list: `List ${plural}`, one: `Get one ${kind}`, remove: `Delete one ${kind}` },
     },
     references,
     isOwnable,
@@ -126,7 +129,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       ...(shape.columns as unknown as readonly Column<DocumentView>[]),
       { title: 'VERSION', cell: view => view.version },
       { title: 'BY', cell: view => view.by, wide: true },
-      { title: 'DECLARED', cell: view => view.updatedAt },
+      { title: 'UPDATED', cell: view => view.updatedAt },
       sourceColumn,
       namespaceColumn,
     ],
@@ -146,7 +149,8 @@ function refuseReservedFields<Spec>(
 ): void {
   const reserved = [namedBy, ...(hasOwnView ? [] : [...Object.keys(OWN), 'source', 'namespace'])]
   const taken = fields.find(name => reserved.includes(name))
-  if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
+  if (taken !== undefined)
+    throw new TypeError(`${kind}: spec.${taken} conflicts with a field that central sets`)
 }
 
 type Fields = readonly (readonly [string, Schema])[]

@@ -28,7 +28,7 @@ test('where Docker does not answer nothing is done, and it says what has to work
     { env: { DOCKER_HOST: `unix://${join(home, 'nobody')}` } },
   )
   t.is(code, 6)
-  t.regex(stderr, /KONOR_APPS_ENGINE.*docker is not responding[^]*`docker compose version` have to work/)
+  t.regex(stderr, /KONOR_APPS_ENGINE.*docker is not responding[^]*`docker compose version` work for the user/)
   t.false(existsSync(join(data, 'current')))
 })
 

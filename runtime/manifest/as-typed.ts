@@ -34,7 +34,7 @@ export function fenceProblem(text: string): { readonly line: number; readonly me
   if (found === null) return undefined
   return {
     line: text.slice(0, found.index).split('\n').length,
-    message: `this line is a Markdown code fence (${found[0].slice(0, 3)}): keep only the text between the fences`,
+    message: `this line is a Markdown code fence (${found[0].slice(0, 3)}): remove the fences and the text outside them`,
   }
 }
 
@@ -47,6 +47,6 @@ export function hintAtSpaces(text: string): string {
     found === null ? '' : ` (line ${text.slice(0, found.index).split('\n').length} ${what})`
   return (
     hint(NO_BREAK_SPACE.exec(text), 'has a no-break space, U+00A0: use ordinary spaces') ||
-    hint(/^ *\t+ *[^\s#]/m.exec(text), 'begins with a tab: indent with spaces')
+    hint(/^ *\t+ *[^\s#]/m.exec(text), 'starts with a tab: indent with spaces')
   )
 }

@@ -63,7 +63,7 @@ function checkValue(value: unknown, steps: Step[], depth: number, problems: Prob
   for (const [key, item] of Object.entries(value)) {
     // Entries of this name are refused as well: a program in JavaScript would lose it, or worse.
     if (key === '__proto__')
-      problems.push({ pointer: pointerOf([...steps, key]), message: 'expected another key than __proto__' })
+      problems.push({ pointer: pointerOf([...steps, key]), message: 'the key __proto__ is not allowed' })
     else within(key, item)
   }
 
@@ -83,7 +83,7 @@ function checkScalar(value: unknown, steps: readonly Step[], problems: Problem[]
 function scalarFault(value: unknown): string | undefined {
   switch (typeof value) {
     case 'string':
-      return value.isWellFormed() ? undefined : 'text with a lone surrogate'
+      return value.isWellFormed() ? undefined : 'a string with a lone surrogate'
     case 'number':
       if (Object.is(value, -0)) return '-0'
       if (!Number.isFinite(value)) return 'a number that is too large'
@@ -104,21 +104,21 @@ function checkReference(value: object, steps: readonly Step[], problems: Problem
   if (Object.hasOwn(value, SEALED_KEY)) {
     problems.push({
       pointer: pointerOf([...steps, SEALED_KEY]),
-      message: `expected a sealed value as central shows it, alone as the value of a key`,
+      message: 'expected a sealed value exactly as central returns it, as the entire value of a key',
     })
     return
   }
   if (Object.keys(value).length !== 1) {
     problems.push({
       pointer: pointerOf(steps),
-      message: `expected ${SECRET_KEY} to stand alone in its object`,
+      message: `expected ${SECRET_KEY} to be the only key in its object`,
     })
   }
   const reference: unknown = (value as { [SECRET_KEY]?: unknown })[SECRET_KEY]
   const fits =
     typeof reference === 'string' && reference !== '' && reference.length <= SECRET_REFERENCE_LENGTH_MAX
   if (!fits || !reference.isWellFormed()) {
-    const message = `expected a reference as text of 1 to ${SECRET_REFERENCE_LENGTH_MAX} characters`
+    const message = `expected a reference string of 1 to ${SECRET_REFERENCE_LENGTH_MAX} characters`
     problems.push({ pointer: pointerOf([...steps, SECRET_KEY]), message })
   }
 }
@@ -139,7 +139,7 @@ function checkSize(entries: Entries, at: readonly Step[]): Problem[] {
 const ENTRY_KEY_LENGTH_MAX = 256
 
 /** What a key of an entry may be, in words. */
-const ENTRY_KEY_RULE = `a key of 1 to ${ENTRY_KEY_LENGTH_MAX} characters on one line, without spaces around it`
+const ENTRY_KEY_RULE = `a key of 1 to ${ENTRY_KEY_LENGTH_MAX} characters on one line, without leading or trailing spaces`
 
 const RESERVED: readonly string[] = [SECRET_KEY, SEALED_KEY, ORDER_KEY, '__proto__']
 
@@ -148,8 +148,8 @@ const RESERVED: readonly string[] = [SECRET_KEY, SEALED_KEY, ORDER_KEY, '__proto
  * `Logging:LogLevel:Default`: a key that had to be renamed would be another key for the program that reads it.
  */
 function faultOfKey(key: string): string | undefined {
-  if (key === '.' || key === '..') return `expected another key: ${key} cannot stand in an address`
-  if (RESERVED.includes(key)) return `expected another key: ${key} has a meaning of its own`
+  if (key === '.' || key === '..') return `the key ${key} is not allowed, because it cannot be used in a URL`
+  if (RESERVED.includes(key)) return `the key ${key} is reserved`
   const fits = key !== '' && key.length <= ENTRY_KEY_LENGTH_MAX && key === key.trim()
   return fits && key.isWellFormed() && !/\p{Cc}|[\u2028\u2029]/u.test(key)
     ? undefined

@@ -16,6 +16,6 @@ test('another encoding is named with its line and byte, and no letter is guessed
   const error = t.throws(() => decodeText(Buffer.from('a: é\nb: ü!\n', 'latin1')), {
     instanceOf: EncodingFault,
   })
-  t.regex(error?.message ?? '', /line 1 has the byte 0xE9, which would be "é" in Windows-1252/)
-  t.throws(() => decodeText(Uint8Array.of(0, 5, 22, 7, 0xff)), { message: /no text/ })
+  t.regex(error?.message ?? '', /line 1 has the byte 0xE9, which is "é" in Windows-1252/)
+  t.throws(() => decodeText(Uint8Array.of(0, 5, 22, 7, 0xff)), { message: /binary files are not supported/ })
 })

@@ -34,7 +34,7 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    throw new EncodingFault(`is ${encoding.toUpperCase()} that breaks off: save it as UTF-8`)
+    throw new EncodingFault(`is truncated or invalid ${encoding.toUpperCase()}: save it as UTF-8`)
   }
 }
 
@@ -59,14 +59,15 @@ const WINDOWS_1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–�
 
 function faultOf(bytes: Uint8Array): string {
   const at = firstFault(bytes)
-  if (bytes.includes(0)) return 'is no text, which would be UTF-8'
+  if (bytes.includes(0)) return 'is not UTF-8 text: binary files are not supported'
   const line = bytes.subarray(0, at).filter(byte => byte === 0x0a).length + 1
   const byte = bytes[at] ?? 0
   const letter = WINDOWS_1252[byte - 0x80] ?? String.fromCharCode(byte)
   const shown = `0x${byte.toString(16).toUpperCase()}`
-  const guess = `which would be "${letter}" in Windows-1252 (Latin-1)`
-  const way = 'save it as UTF-8, or if that letter is right: iconv -f WINDOWS-1252 -t UTF-8'
-  return `is not UTF-8: line ${line} has the byte ${shown}, ${guess}; ${way}`
+  const guess = `which is "${letter}" in Windows-1252 (Latin-1)`
+  const way =
+    'Save it as UTF-8. If that character is correct, convert it with: iconv -f WINDOWS-1252 -t UTF-8'
+  return `is not UTF-8: line ${line} has the byte ${shown}, ${guess}. ${way}`
 }
 
 /** The first byte that begins no letter of UTF-8. */

@@ -76,7 +76,7 @@ function problemOf(error: ErrorObject): Problem {
     case 'propertyNames':
       return {
         pointer: at + pointerOf([String(params['propertyName'])]),
-        message: 'expected a name as the key',
+        message: 'expected a valid name as the key',
       }
     case 'minItems':
     case 'minProperties':
@@ -101,7 +101,7 @@ const EXAMPLES_MAX = 3
 
 /** What a value should be that is one of those which are left out. */
 function instead(schema: Schema = {}): string {
-  return (typeof schema['title'] === 'string' ? exampleOf(schema) : undefined) ?? 'another value'
+  return (typeof schema['title'] === 'string' ? exampleOf(schema) : undefined) ?? 'a different value'
 }
 
 function describe(error: ErrorObject): string {
@@ -110,12 +110,12 @@ function describe(error: ErrorObject): string {
   const description: unknown = error.parentSchema?.['description']
   return typeof description === 'string'
     ? description.replace(/\.$/, '')
-    : `text like ${String(error.params['pattern'])}`
+    : `a string that matches ${String(error.params['pattern'])}`
 }
 
 function oneOfThem(branches: readonly ErrorObject[]): string {
   const words = new Set(branches.map(branch => problemOf(branch).message.replace(/^expected /, '')))
-  return words.size === 0 ? 'another value' : listed([...words])
+  return words.size === 0 ? 'a different value' : listed([...words])
 }
 
 /** `a duration such as 10m or 1h30m`, for a schema with examples. */

@@ -44,7 +44,7 @@ export function judgeOrder(question: OrderQuestion): readonly RuleAnswer[] {
 /** A sensitive output stays a reference until it reaches the runner, and would pass every `!=`. */
 function unseenOutput(expression: string, references: readonly Place[]): RuleAnswer | undefined {
   const place = references.find(one => mayRead(expression, one))
-  return place && { fault: `${place.join('.')} is a sensitive output, which no rule sees` }
+  return place && { fault: `${place.join('.')} is a sensitive output, which rules cannot read` }
 }
 
 /** A runner lists a limited number of changes. The change that a rule looks for may be among the rest. */
@@ -52,5 +52,5 @@ function unseenChanges(expression: string, plan: PlanToJudge | undefined): RuleA
   if (plan === undefined) return undefined
   const [total, named] = [totalOf(plan.counts), plan.changes.length]
   if (named >= total || !mayRead(expression, ['plan', 'changes'])) return undefined
-  return { fault: `the plan has ${total} changes, and only ${named} are known by name` }
+  return { fault: `the plan has ${total} changes, but only ${named} are listed by name` }
 }

@@ -48,16 +48,16 @@ export function machineInCode(code: string): string | CodeProblem {
     ({ text }, at) => text === 'createMachine' && tokens[at + 1]?.text === '(',
   )
   if (call === undefined || another !== undefined)
-    return { line: another?.line ?? 1, message: 'expected one call of createMachine in a file' }
+    return { line: another?.line ?? 1, message: 'expected exactly one createMachine call in the file' }
   const argument = tokens.slice(tokens.indexOf(call) + 2)
   if (argument[0]?.text !== '{')
-    return { line: call.line, message: 'expected the machine itself in the call: createMachine({ … })' }
+    return { line: call.line, message: 'expected an object literal as the argument: createMachine({ … })' }
   let [json, line, depth] = ['', 1, 0]
   for (const [at, token] of argument.entries()) {
     const part = jsonOf(token.text, argument[at - 1]?.text ?? '', argument[at + 1]?.text ?? '')
     if (part === undefined) {
       const found = token.text === '(' || token.text === 'function' ? 'a function' : token.text.slice(0, 64)
-      const message = `expected plain data, found ${found}: a policy runs no code, and names its guards and actions`
+      const message = `expected plain data, found ${found}: a policy cannot run code, so reference guards and actions by name`
       return { line: token.line, message }
     }
     json += `${token.line > line ? `${'\n'.repeat(token.line - line)} ` : ''}${part}`
@@ -65,7 +65,7 @@ export function machineInCode(code: string): string | CodeProblem {
     if (token.text === '{') depth++
     if (token.text === '}' && --depth === 0) return json
   }
-  return { line: call.line, message: 'expected the `}` that ends this machine' }
+  return { line: call.line, message: 'expected a closing `}` for this machine' }
 }
 
 function tokensOf(code: string): readonly Token[] {

@@ -42,11 +42,11 @@ export function refuseTooManyBytes(sources: readonly { readonly text: string }[]
   let sizeBytes = 0
   for (const { text } of sources) sizeBytes += Buffer.byteLength(text)
   if (sizeBytes <= MANIFEST_BYTES_MAX) return
-  const mib = `${(sizeBytes / 1024 / 1024).toFixed(1)} MiB; ${MANIFEST_BYTES_MAX / 1024 / 1024} MiB`
-  throw tooLarge(`${mib} is the most`, MANIFEST_BYTES_MAX, sizeBytes)
+  const found = `${(sizeBytes / 1024 / 1024).toFixed(1)} MiB`
+  throw tooLarge(`${found} (limit: ${MANIFEST_BYTES_MAX / 1024 / 1024} MiB)`, MANIFEST_BYTES_MAX, sizeBytes)
 }
 
 export function tooLarge(what: string, bound: number, found: number): KonorError {
-  const message = `The manifests hold ${what}: split them into several jobs`
+  const message = `The manifests contain ${what}: split them into several jobs`
   return new KonorError('KONOR_MANIFEST_TOO_LARGE', message, { details: { bound, found } })
 }

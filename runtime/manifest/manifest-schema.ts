@@ -8,7 +8,7 @@ import { documentSchema } from './schemas.ts'
 export function manifestSchema(kinds: readonly DocumentKind[]): Schema {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
-    title: 'A document of a Konorkestra manifest',
+    title: 'Konorkestra manifest document',
     type: 'object',
     required: ['apiVersion', 'kind', 'metadata', 'spec'],
     properties: { kind: { enum: kinds.map(({ kind }) => kind) } },

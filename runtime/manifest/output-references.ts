@@ -31,7 +31,8 @@ export function referencesIn(values: Values): { readonly needs: Need[]; readonly
       return Object.entries(value).map(([key, inner]) =>
         visit(inner as CborValue, [...at, Array.isArray(value) ? Number(key) : key]),
       )
-    if (at.length === 0) return refuse(at, `expected fields: a reference is the value of one`)
+    if (at.length === 0)
+      return refuse(at, 'expected a map of fields: a reference can only be the value of a field')
     if (Object.keys(value).length > 1) return refuse(at, `expected ${OUTPUT_KEY} as the only key`)
     const text = value[OUTPUT_KEY]
     const [, path = '', output = ''] = /^([^#]*)#(.+)$/.exec(typeof text === 'string' ? text : '') ?? []

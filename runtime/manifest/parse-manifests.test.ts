@@ -76,8 +76,7 @@ const withEntries = (lines: string) =>
 const NO_IS_TEXT = {
   line: 9,
   pointer: '/spec/entries/nested/list/4',
-  message:
-    'a text, which readers of YAML 1.1 take for true or false: write true or false, or put it in quotes',
+  message: 'a string here, but a boolean in YAML 1.1: write true or false, or put it in quotes',
 }
 
 test('documents keep their order, their values and the line they begin at', t => {
@@ -278,7 +277,7 @@ test('what YAML 1.1 would have read otherwise stays what it looks like', t => {
 test('bombs are refused within their bounds', t => {
   const laughs = Array.from({ length: 30 }, (_, n) => `    k${n + 1}: &k${n + 1} [*k${n}, *k${n}]`)
   const bomb = withEntries(`    k0: &k0 "ha"\n${laughs.join('\n')}`)
-  t.regex(problemsOf(bomb)[0] ?? '', /aliases that add at most/)
+  t.regex(problemsOf(bomb)[0] ?? '', /aliases expand to more than/)
   t.regex(problemsOf(withEntries(`    a: ${'['.repeat(100_000)}`))[0] ?? '', /nesting/)
   t.regex(problemsOf(withEntries(`    a: ${'- '.repeat(1_000)}`))[0] ?? '', /nesting|expected YAML/)
   t.regex(problemsOf(withEntries(`    a: [${','.repeat(1_000_001)}`))[0] ?? '', /tokens/)
@@ -321,7 +320,7 @@ test('kinds that come later are told apart from mistakes', t => {
 
 test('one thing is declared once in a job, and nothing is not a job', t => {
   t.deepEqual(problemsOf(`${withEntries('    a: 1')}---\n${withEntries('    a: 1')}`), [
-    '8 /metadata/path expected ConfigSet /a once in a job; it is also declared at m.yaml:1',
+    '8 /metadata/path duplicate ConfigSet /a: it is also declared at m.yaml:1',
   ])
   t.deepEqual(problemsOf('# nothing\n---\n---\n'), ['1  expected at least one document'])
   t.is(refusalOf(() => parseManifests([], kinds)).code, 'KONOR_MANIFEST_INVALID')

@@ -82,7 +82,7 @@ function refuseDuplicates(declared: readonly Declared[], problems: Problems): vo
     }
     const { file, line } = earlier.origin
     const pointer = `/metadata/${kind.namedBy}`
-    const message = `expected ${target} once in a job; it is also declared at ${file}:${line}`
+    const message = `duplicate ${target}: it is also declared at ${file}:${line}`
     problems.add(document.origin.file, () => document.origin.line, { pointer, message })
   }
 }

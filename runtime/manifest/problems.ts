@@ -56,5 +56,5 @@ export function refusalOf(problems: Problems): KonorError {
       : `${first.file ?? ''}:${first.line ?? 1} ${first.pointer ?? ''}: ${first.message}`
   const rest = problems.count > 1 ? ` (and ${problems.count - 1} more)` : ''
   const code = problems.onlyUnavailable ? 'KONOR_MANIFEST_KIND_UNAVAILABLE' : 'KONOR_MANIFEST_INVALID'
-  return new KonorError(code, `Nothing was declared: ${place}${rest}`, { errors: problems.details })
+  return new KonorError(code, `Nothing was changed: ${place}${rest}`, { errors: problems.details })
 }

@@ -123,7 +123,7 @@ function parseTokens(
       return undefined
     }
     if (parser.stack.length > SYNTAX_DEPTH_MAX) {
-      refuse(parser.offset)(`expected nesting of at most ${SYNTAX_DEPTH_MAX} constructions`)
+      refuse(parser.offset)(`expected at most ${SYNTAX_DEPTH_MAX} levels of nesting`)
       return undefined
     }
   }

@@ -7,7 +7,7 @@ import { answersOf, expressionFault, mayRead, planFacts, type RuleFacts } from '
 export function checkRule({ expression, examples = [] }: RuleSpec): readonly Problem[] {
   const fault = expressionFault(expression)
   if (fault !== undefined)
-    return [{ pointer: '/spec/expression', message: `expected a rule in CEL: ${fault}` }]
+    return [{ pointer: '/spec/expression', message: `invalid CEL expression: ${fault}` }]
   for (const [index, example] of examples.entries()) {
     const problem = exampleProblem(expression, example)
     if (problem !== undefined)
@@ -20,10 +20,10 @@ export function checkRule({ expression, examples = [] }: RuleSpec): readonly Pro
 export function exampleProblem(expression: string, example: RuleExample): string | undefined {
   const isAsked = example.plan?.deletion !== true || mayRead(expression, ['plan'])
   const [answer = true] = isAsked ? answersOf([expression], factsOf(example)) : []
-  const expected = `expected the rule to ${example.expect} it`
-  if (typeof answer !== 'boolean') return `${expected}, but it cannot be evaluated: ${answer.fault}`
+  const expected = `expected the rule to ${example.expect} this example`
+  if (typeof answer !== 'boolean') return `${expected}, but evaluation failed: ${answer.fault}`
   if (answer === (example.expect === 'allow')) return undefined
-  return `${expected}, but it ${answer ? 'allows' : 'denies'} it`
+  return `${expected}, but the rule ${answer ? 'allows' : 'denies'} it`
 }
 
 /** What an example leaves out is empty. */

@@ -28,10 +28,10 @@ test('an expression that cannot be right is named with its place', t => {
 })
 
 test('a rule that has no answer says why', t => {
-  t.regex(allows('deployment.with.public', {}) ?? '', /cannot be evaluated: .*public/)
-  t.regex(allows('deployment.path', {}) ?? '', /neither true nor false/)
+  t.regex(allows('deployment.with.public', {}) ?? '', /evaluation failed: .*public/)
+  t.regex(allows('deployment.path', {}) ?? '', /not a boolean/)
   const slow = allows('deployment.path.matches("^(a+)+$")', { deployment: { path: `${'a'.repeat(60)}!` } })
-  t.regex(slow ?? '', /takes over/)
+  t.regex(slow ?? '', /evaluation exceeded/)
 })
 
 test('what an expression reads is found however it is written', t => {
@@ -47,7 +47,7 @@ test('the rules of the guide are right, and an example that does not come true r
   const [, text = ''] = /```yaml\n(.*?)```/s.exec(guide) ?? []
   t.is(parseManifests([{ file: 'a', text }], KINDS).length, 2)
   t.throws(() => parseManifests([{ file: 'a', text: text.replace('<= 3', '<= 4') }], KINDS), {
-    message: /a:9 \/spec\/examples\/1: "four": expected the rule to deny it/,
+    message: /a:9 \/spec\/examples\/1: "four": expected the rule to deny this example/,
   })
   const [, lines = ''] = /```\n(offer.*?)\n```/s.exec(guide) ?? []
   for (const line of lines.split('\n')) t.is(allows(line, {}), undefined, line)

@@ -79,13 +79,15 @@ export function answersOf(expressions: readonly string[], facts: RuleFacts): rea
   withinTime(RULES_MS_MAX, () => {
     for (const made of all) answers.push('fault' in made ? made : answerOf(made.run, variables))
   })
-  return answers.length === all.length ? answers : [...answers, { fault: `it takes over ${RULES_MS_MAX} ms` }]
+  return answers.length === all.length
+    ? answers
+    : [...answers, { fault: `evaluation exceeded ${RULES_MS_MAX} ms` }]
 }
 
 function answerOf(run: Cel.ParseResult, variables: Cel.Context): RuleAnswer {
   try {
     const answer: unknown = run(variables)
-    return typeof answer === 'boolean' ? answer : { fault: 'its result is neither true nor false' }
+    return typeof answer === 'boolean' ? answer : { fault: 'the result is not a boolean' }
   } catch (thrown) {
     return { fault: summaryOf(thrown) }
   }
@@ -113,8 +115,7 @@ function compileAnew(expression: string): Compiled {
     const chains = chainsIn(run.ast)
     const { type = 'dyn', error } = run.check()
     if (error !== undefined) return { fault: placed(expression, error) }
-    if (type !== 'bool' && type !== 'dyn')
-      return { fault: `its result is of type ${type}, not true or false` }
+    if (type !== 'bool' && type !== 'dyn') return { fault: `the result has type ${type}, expected a boolean` }
     const fault = chains.map(unknownField).find(one => one !== undefined)
     return fault === undefined ? { run, chains } : { fault }
   } catch (thrown) {

@@ -37,9 +37,9 @@ const REPEATED_TWICE = /(?<!\\)\((?:\?:)?(?:\[(?:\\.|[^\]\\])*\]|\\.|[^()[\]\\])
 /** Words that said something to earlier or other schemas, and say nothing in 2020-12: what to write in their place. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
   $recursiveRef: '"$dynamicRef"',
-  additionalItems: '"prefixItems" for the first elements, and "items" for the others',
+  additionalItems: '"prefixItems" for the first elements and "items" for the rest',
   divisibleBy: '"multipleOf"',
-  nullable: '"type": ["string", "null"], with the type that it has',
+  nullable: '"type": ["string", "null"], replacing "string" with the actual type',
 }
 
 /** Words that refuse values: one that is misspelt would let everything through. */
@@ -57,9 +57,9 @@ export function faultsIn(schema: Schema, at: readonly Step[]): readonly Problem[
     for (const [name, value] of Object.entries(part)) {
       const message =
         name === 'unevaluatedItems' && hasContains(schema, part)
-          ? 'cannot be checked beside "contains"'
+          ? 'is not supported together with "contains"'
           : name === '$dynamicRef' && !isOne
-            ? 'cannot be checked where parts of the schema have an "$id" of their own: write "$ref"'
+            ? 'is not supported when subschemas have their own "$id": use "$ref"'
             : faultOf(name, value)
       if (message !== undefined) found.push({ pointer: pointerOf([...here, name]), message })
     }
@@ -73,9 +73,9 @@ function faultOf(name: string, value: unknown): string | undefined {
   if (name === '$schema' && !/^https:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/.test(String(value)))
     return 'expected https://json-schema.org/draft/2020-12/schema, or no "$schema"'
   if (Object.hasOwn(ELSEWHERE, name) && value !== false)
-    return `says nothing in JSON Schema 2020-12: write ${ELSEWHERE[name]}`
+    return `has no effect in JSON Schema 2020-12: use ${ELSEWHERE[name]}`
   const meant = REFUSING.includes(name) ? undefined : REFUSING.find(one => isSlipOf(name, one))
-  return meant === undefined ? undefined : `says nothing in JSON Schema (did you mean "${meant}"?)`
+  return meant === undefined ? undefined : `is not a JSON Schema keyword (did you mean "${meant}"?)`
 }
 
 /** Words of other programs may stand in a schema, so only the smallest slips count: `minlength`, `require`. */
@@ -104,12 +104,17 @@ function strangersIn(schema: unknown, at: readonly Step[]): readonly Problem[] {
     if (name.startsWith(PREFIX)) {
       const fault = Object.hasOwn(KNOWN, name)
         ? KNOWN[name]?.(value)
-        : `unknown; expected ${Object.keys(KNOWN).join(', ')}`
+        : `unknown keyword; expected ${Object.keys(KNOWN).join(', ')}`
       return fault === undefined ? [] : [{ pointer: pointerOf(here), message: fault }]
     }
     if (DATA.has(name)) return []
     if (name === 'pattern' && typeof value === 'string' && REPEATED_TWICE.test(value))
-      return [{ pointer: pointerOf(here), message: 'repeats a repetition: some texts would take forever' }]
+      return [
+        {
+          pointer: pointerOf(here),
+          message: 'has nested quantifiers, which can cause catastrophic backtracking',
+        },
+      ]
     if (!NAMES.has(name)) return strangersIn(value, here)
     return Object.entries((value ?? {}) as object).flatMap(([key, one]) => strangersIn(one, [...here, key]))
   })

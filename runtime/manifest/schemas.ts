@@ -15,7 +15,7 @@ export const nameSchema = {
   minLength: 1,
   maxLength: NAME_LENGTH_MAX,
   pattern: `^${SEGMENT}$`,
-  description: 'Lower-case letters, digits, `-`, `.`, `_`; begins and ends with a letter or digit.',
+  description: 'Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit.',
 } as const
 
 /** As `isPath` says. */
@@ -24,12 +24,13 @@ export const pathSchema = {
   minLength: 2,
   maxLength: PATH_LENGTH_MAX,
   pattern: `^(/${SEGMENT})+$`,
-  description: 'A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`.',
+  description: 'A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.',
 } as const
 
 const ownerSchema = {
   ...pathSchema,
-  description: 'The path of the Namespace whose roles and approvals govern it, for example `/bank`.',
+  description:
+    'The path of the Namespace whose roles and approval rules apply to this resource, for example `/bank`.',
 } as const
 
 const labelsSchema = {

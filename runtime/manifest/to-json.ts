@@ -86,8 +86,7 @@ class TreeReader {
       const key = this.#key(keyNode)
       if (key === undefined) continue
       this.#steps.push(key)
-      if (Object.hasOwn(map, key))
-        this.#refuse(offsetOf(keyNode), 'expected each key once: this one is a duplicate')
+      if (Object.hasOwn(map, key)) this.#refuse(offsetOf(keyNode), 'duplicate key')
       const value = this.read(valueNode as ParsedNode | null)
       // A plain assignment to this one name would set the prototype and lose the entry.
       if (key === '__proto__')
@@ -102,7 +101,7 @@ class TreeReader {
   #merge(others: readonly ReadValue[], own: { [key: string]: ReadValue }, offset: number): ReadValue {
     if (others.every(other => typeof other === 'object' && other !== null && !Array.isArray(other)))
       return Object.fromEntries([...others.toReversed(), own].flatMap(map => Object.entries(map ?? {})))
-    return this.#refuse(offset, 'expected maps behind <<')
+    return this.#refuse(offset, 'expected a map or a list of maps after <<')
   }
 
   #key(node: unknown): string | undefined {
@@ -112,11 +111,11 @@ class TreeReader {
     if (typeof key !== 'string') {
       const shown =
         isScalar(node) && node.source !== undefined ? ` ${node.source.slice(0, 64)}: put it in quotes` : ''
-      this.#refuse(offset, `expected keys that are text, found${shown === '' ? ' another key' : shown}`)
+      this.#refuse(offset, `expected a string key, found${shown === '' ? ' another type' : shown}`)
       return undefined
     }
     if (isMergeKey(node)) {
-      this.#refuse(offset, 'expected no merge key: `<<` is not part of YAML 1.2; write the keys out')
+      this.#refuse(offset, 'merge keys (`<<`) are not part of YAML 1.2: list the keys explicitly')
       return undefined
     }
     if (!key.isWellFormed()) {
@@ -148,15 +147,17 @@ class TreeReader {
   #alias(name: string, offset: number): ReadValue {
     const anchored = this.#anchors.get(name)
     if (anchored === undefined) {
-      const found = this.#anchors.has(name) ? 'one inside its own value' : 'none before it'
-      return this.#refuse(offset, `expected an anchor &${name.slice(0, 64)} that is complete, found ${found}`)
+      const found = this.#anchors.has(name)
+        ? "the alias is inside the anchor's own value"
+        : 'no such anchor is defined before it'
+      return this.#refuse(offset, `cannot resolve the alias *${name.slice(0, 64)}: ${found}`)
     }
     this.#aliasWeight += anchored.weight
     // The value is shared, not copied: only what is later encoded grows, and that is what the bound keeps
     // small.
     this.#weight += anchored.weight
     if (this.#aliasWeight <= ALIAS_WEIGHT_MAX) return anchored.value
-    return this.#refuse(offset, `expected aliases that add at most ${ALIAS_WEIGHT_MAX} characters`)
+    return this.#refuse(offset, `aliases expand to more than ${ALIAS_WEIGHT_MAX} characters`)
   }
 
   #refuse(offset: number, message: string): null {
@@ -197,27 +198,27 @@ const OLD_OCTAL = /^[-+]?0[0-9]+$/
 const ASIDES: readonly (readonly [written: RegExp, aside: string])[] = [
   [
     /^(yes|Yes|YES|no|No|NO|on|On|ON|off|Off|OFF)$/,
-    'a text, which readers of YAML 1.1 take for true or false: write true or false, or put it in quotes',
+    'a string here, but a boolean in YAML 1.1: write true or false, or put it in quotes',
   ],
   [
     /^[-+]?[1-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?$/,
-    'a text, which readers of YAML 1.1 take for a number to the base 60: put it in quotes',
+    'a string here, but a base-60 number in YAML 1.1: put it in quotes',
   ],
   [
     /^[-+]?(0b[01_]+|0x[0-9a-fA-F]*_[0-9a-fA-F_]*|[0-9]+_[0-9_]*(\.[0-9_]*)?)$/,
-    'a text, which readers of YAML 1.1 take for a number: write its digits alone, or put it in quotes',
+    'a string here, but a number in YAML 1.1: write it as a plain decimal number, or put it in quotes',
   ],
   [
     /^(0o[0-7]+|[-+]?[0-9]+[eE][-+]?[0-9]+)$/,
-    'a number, which readers of YAML 1.1 take for a text: write its digits alone, or put it in quotes',
+    'a number here, but a string in YAML 1.1: write it as a plain decimal number, or put it in quotes',
   ],
 ]
 
 const NO_OLD_OCTAL =
-  'expected a number that all readers of YAML take for the same: with a 0 in front it is octal for those of 1.1 and decimal for those of 1.2; write it without the 0, or as text, in quotes'
-const NO_NEGATIVE_ZERO = 'expected a number with one form, found -0: write 0'
-const NO_BIG_INTEGER = 'expected an integer within plus or minus 2^53 - 1: write it as text, in quotes'
-const NO_NUMBER = 'a text, since JSON holds no such number'
+  'a number with a leading 0 is octal in YAML 1.1 and decimal in YAML 1.2: remove the 0, or put the value in quotes'
+const NO_NEGATIVE_ZERO = '-0 is not supported: write 0'
+const NO_BIG_INTEGER = 'expected an integer within plus or minus 2^53 - 1: put a larger one in quotes'
+const NO_NUMBER = 'a string, because JSON cannot represent this number'
 
 /** The value of a scalar as JSON has it. `source` is how it is written; only a plain one can be taken otherwise. */
 function scalarValue(value: unknown, source: string, isPlain: boolean, manners: Manners): ScalarValue {

@@ -72,7 +72,7 @@ const CHECKS: Checks = {
 
 function unknownKind(named: string, served: readonly string[]): Validated {
   if (KINDS_TO_COME.includes(named)) {
-    const message = `the kind ${named} is not yet available; expected one of ${served.join(', ')}`
+    const message = `the kind ${named} is not supported yet; expected one of ${served.join(', ')}`
     return { unavailable: { pointer: '/kind', message } }
   }
   const hint = hintFor(named, [...served, ...KINDS_TO_COME])

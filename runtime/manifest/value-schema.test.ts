@@ -63,7 +63,7 @@ test('a schema that would let wrong values through is refused, with what to writ
     [{ minlength: 3 }, /did you mean "minLength"/],
     [{ items: { require: ['a'] } }, /did you mean "required"/],
     [{ $schema: 'http://json-schema.org/draft-07/schema#' }, /2020-12\/schema/],
-    [{ contains: { const: 1 }, unevaluatedItems: false }, /beside "contains"/],
+    [{ contains: { const: 1 }, unevaluatedItems: false }, /together with "contains"/],
   ] as const)
     t.regex(refused(schema).join(), why)
   // Names of the author's, data, and words of other programs mean nothing of the kind.

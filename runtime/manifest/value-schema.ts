@@ -13,9 +13,9 @@ import { validatorOf } from './value-validator.ts'
 /** How long the entries of one ConfigSet may take to validate. */
 export const CHECK_MS_MAX = 500
 
-const TOO_SLOW = 'takes too long to check: look for a slow pattern in the schema'
+const TOO_SLOW = 'takes too long to validate: check the schema for a slow pattern'
 const UNCHECKED = 'cannot be checked: '
-const ENDLESS = `${UNCHECKED}its schema refers to itself without end`
+const ENDLESS = `${UNCHECKED}the schema has a circular reference`
 
 /** Whether a problem only says that nobody knows whether the entries fit. */
 export function isUnchecked({ message }: Problem): boolean {
@@ -34,7 +34,8 @@ export function checkValueSchema(schema: Schema, at: readonly Step[]): readonly 
     validatorOf(schema)
     return []
   } catch (thrown) {
-    const why = thrown instanceof RangeError ? 'its references do not end' : (thrown as Error).message
+    const why =
+      thrown instanceof RangeError ? 'the schema has a circular reference' : (thrown as Error).message
     return [{ pointer: pointerOf(at), message: `expected a JSON Schema 2020-12: ${why}` }]
   }
 }
@@ -57,7 +58,10 @@ export function misfitsOf(schema: Schema, entries: Entries, before: Entries): re
   )
   return [
     ...misfits.map(misfit => withoutInside(schema, misfit)),
-    ...revived.map(key => ({ pointer: pointerOf([key]), message: 'is deprecated and takes no new value' })),
+    ...revived.map(key => ({
+      pointer: pointerOf([key]),
+      message: 'is deprecated and does not accept new values',
+    })),
   ]
 }
 
@@ -70,7 +74,7 @@ export function notesWithinTime(schema: Schema, keys: readonly string[]): readon
 function withoutInside(schema: Schema, misfit: Problem): Problem {
   const [, entry = '', ...inside] = misfit.pointer.split('/')
   if (inside.length === 0 || !notesOf(schema, entryOf(misfit.pointer)).isEncrypted) return misfit
-  return { pointer: `/${entry}`, message: 'a part of it does not fit the schema' }
+  return { pointer: `/${entry}`, message: 'part of this value does not match the schema' }
 }
 
 /** The key of the entry that a pointer leads into; empty for all of them. */

@@ -15,7 +15,7 @@ let judge: Ajv2020 | undefined
 export function validatorOf(schema: Schema): ValidateFunction {
   const known = compiled.get(schema)
   if (known !== undefined) return known
-  if (schema['$async'] !== undefined) throw new TypeError('"$async" is not possible here')
+  if (schema['$async'] !== undefined) throw new TypeError('"$async" is not supported')
   const read = asAjvReads(schema)
   judge ??= newAjv()
   if (judge.validateSchema(read) !== true) throw new Error(`schema is invalid: ${judge.errorsText()}`)

@@ -78,7 +78,7 @@ const provesWhatRan: Story = async (t, { ben, person, page }) => {
   await ben('PUT', 'config/ran/colour', { value: 'green' }, { prefer: 'wait=30' })
   await person.goTo('/audit/ran?group=ran')
   await page.getByRole('button', { name: 'Show' }).click()
-  await person.sees('the oldest record that is kept')
+  await person.sees('the oldest retained record')
   const local = new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 19)
   await page.getByLabel(/^Time \(/).fill(local.replace(/:00$/, ''))
   await page.getByRole('button', { name: 'Show' }).click()

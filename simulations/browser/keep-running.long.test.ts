@@ -51,6 +51,6 @@ testInBrowser('the page of a queued job shows the command that ends its wait', a
   const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 2 } }))
   const person = await Person.arrives(await openBrowser(t, chromium), cluster)
   await person.goTo(`/jobs/${queued}`)
-  await person.sees('end the wait with: konor rollout abort web')
+  await person.sees('to end the wait, run konor rollout abort web')
   t.deepEqual(person.complaints, [])
 })

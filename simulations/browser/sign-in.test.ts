@@ -22,7 +22,7 @@ testInBrowser(
     await page.goto(`${url}/audit`)
     const button = page.getByRole('button', { name: /^Sign in with 127/ })
     await button.click()
-    await page.getByText(/eve@example.com is in no team here/).waitFor()
+    await page.getByText(/eve@example.com is not in any team/).waitFor()
 
     provider.as = { sub: '2', email: 'ana@example.com', groups: ['devs'] }
     await button.click()

@@ -59,7 +59,7 @@ withTerraform('a Terraform state is adopted without a change, edited by hand, an
   byHand('state rm terraform_data.cache')
   t.regex(
     (await konor(0, `state push ${DB} db/by-hand.tfstate`)).err,
-    /next order would add terraform_data\.cache/,
+    /next operation would add terraform_data\.cache/,
   )
   t.is((await konor(0, `state pull ${DB}`)).out, readFileSync(at('db/by-hand.tfstate'), 'utf8'))
   t.regex((await konor(1, `diff deployment ${DB}`)).out, /terraform_data\.cache will be created/)

@@ -195,9 +195,12 @@ withCluster('without Argo CD it is committed and no more; what must not be in Gi
   })
   t.regex(
     (await konor(['rollout', 'status', DB])).out,
-    /committed[^]*Whether anything has applied it is not known/,
+    /committed[^]*Central cannot see whether the commit was applied to a cluster/,
   )
-  t.regex((await ask('POST', 'gitops/sync', { source: 'team' })).detail ?? '', /is a target, and is not read/)
+  t.regex(
+    (await ask('POST', 'gitops/sync', { source: 'team' })).detail ?? '',
+    /is a delivery target, so central does not read it/,
+  )
   t.deepEqual(await argo.applications(), [])
 })
 
@@ -208,7 +211,10 @@ withCluster('the routes of gitops keep a deployment from people without a role t
   t.is((await konor(['wait', `deployment${DB}`, '--for=committed'])).code, 0)
   const waited = await konor(['wait', `deployment${DB}`, '--for=ready'])
   t.like(waited, { code: 1, out: `deployment${DB} never\n` })
-  t.regex(waited.err, /Whether anything has applied it is not known.*\. Wait with --for=committed/)
+  t.regex(
+    waited.err,
+    /Central cannot see whether the commit was applied to a cluster.*\. Wait with --for=committed/,
+  )
   for (const [name, teams, shown] of [
     ['viewer', ['shop'], 1],
     ['stranger', [], 0],

@@ -61,7 +61,7 @@ test('drift is found by real runners, outlives a killed central, and waits for a
     deployment,
     found => found.unlooked !== undefined,
   )
-  t.regex(unlooked ?? '', /could not look for drift since .*the key has expired/)
+  t.regex(unlooked ?? '', /drift checks have been failing since .*the key has expired/)
   await central.kill()
   await up()
   t.like(await deployment(), { state: 'drifted', unlooked, lookedAt })

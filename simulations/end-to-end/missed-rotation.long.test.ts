@@ -28,7 +28,10 @@ test.serial(
       (await cluster.konor('read', 'web', 'limit', '--socket', cluster.socketOf(name))).stdout.trim()
     const count = (text: string, words: string): number => text.split(words).length - 1
     const rotated = (times: number): Promise<unknown> =>
-      until(`${times} rotations are through`, () => count(central.log, 'gossip keys moved on') >= 3 * times)
+      until(
+        `${times} rotations are through`,
+        () => count(central.log, 'gossip key rotation advanced') >= 3 * times,
+      )
 
     await control.put('/web/limit', 1)
     for (const agent of agents) {

@@ -45,7 +45,7 @@ testWithNats(
       t.regex(central.member.log, NO_WORDS)
       t.regex((await cluster.konor(central, 'freeze')).stderr, NO_WORDS)
     }
-    const { epoch } = await untilSaid(leader, 'leader', /nobody leads.*cannot/)
+    const { epoch } = await untilSaid(leader, 'leader', /no leader.*cannot/)
     const keyFile = join(cluster.directory, 'cluster.key')
     const flags = [
       '--journal',
@@ -84,8 +84,8 @@ testWithNats('storage that runs out is warned of, then named with what helps', a
   const write = () =>
     control.send('PUT', `/api/v1/config/set-${sets++}/key`, { value: randomBytes(50_000).toString('hex') })
   while (sets < 31) t.is((await write()).status, 202)
-  t.true((await untilSaid(central, 'storage', /running out/)).ready)
-  t.regex(central.member.log, /running out/)
+  t.true((await untilSaid(central, 'storage', /running low/)).ready)
+  t.regex(central.member.log, /running low/)
   const alerts = async () => JSON.stringify(await control.get('/api/v1/alerts'))
   await pollUntil('it is an alert', async () => (await alerts()).includes('log-storage'), LONG)
 

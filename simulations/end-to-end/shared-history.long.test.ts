@@ -114,7 +114,7 @@ testWithNats(
     // A central looks after its journal a minute after its start.
     await leader.member.kill()
     await cluster.restart(leader)
-    const hasDropped = () => /.*dropped history that is older.*/.exec(leader.member.program.stderr)?.[0]
+    const hasDropped = () => /.*deleted history older than.*/.exec(leader.member.program.stderr)?.[0]
     t.log(
       await pollUntil('history is dropped', hasDropped, {
         timeoutMs: TIMEOUT_MS,

@@ -67,7 +67,7 @@ test('a module that changes in a Source replaces in waves, and goes back', async
 
   await release(2)
   await promote('/shop/a', 2)
-  await upgrade('the first wave is through', ({ reason }) => reason.includes('is through'))
+  await upgrade('the first wave is through', ({ reason }) => reason.includes('is complete'))
   const { items } = await ask<NeedsView>('GET', 'needs')
   t.like(
     items.find(({ kind }) => kind === 'upgrade-waits'),

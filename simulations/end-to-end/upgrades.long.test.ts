@@ -25,7 +25,7 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   await kill(platform.central)
   take('hold-first')
   let central = await up()
-  t.regex(await says(1, 'rollout status offer/db'), /wave 1 of 3 is through[^]*agreed to be first/)
+  t.regex(await says(1, 'rollout status offer/db'), /wave 1 of 3 is complete[^]*early adopters/)
   t.deepEqual(effectsOf(2), ['first 2'])
 
   // Central dies right after the promotion, and the runner in the apply of the next wave.
@@ -59,19 +59,19 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   t.log(told)
   t.regex(
     told,
-    /undone: wave 2 exceeded the failure budget[^]*went-back +it went back; version 3 failed here/,
+    /undone: wave 2 exceeded the failure budget[^]*went-back +rolled back: version 3 failed in job/,
   )
   const tried = effectsOf(3).map(effect => effect.replace('3', '2'))
   t.is(tried.length, 2)
   t.deepEqual(effectsOf(2).slice(4).toSorted(), tried.toSorted())
   t.regex(await says(0, 'config get /shop/first'), /release +2/)
   await says(1, 'wait offer/db --for=succeeded')
-  t.regex(await says(0, 'deploy db /shop/new --wait'), /went back, so \/shop\/new gets version 2/)
+  t.regex(await says(0, 'deploy db /shop/new --wait'), /was rolled back, so \/shop\/new uses version 2/)
 
   // Version 4 replaces: the owner's promotion lets no plan through.
   await release(4)
-  t.regex(await says(1, 'rollout status offer/db'), /waits for people at the gates/)
-  t.regex(await says(1, 'rollout status /shop/first'), /version 4 of db in place of 2/)
+  t.regex(await says(1, 'rollout status offer/db'), /waiting for approvals of its deployments/)
+  t.regex(await says(1, 'rollout status /shop/first'), /version 4 of db instead of 2/)
   await says(0, 'rollout promote offer/db')
   await upgrade('the next in line is at its gate too', ({ counts }) => counts['at-gate'] === 2)
   t.log(await says(0, 'get deployments'))

@@ -5,14 +5,14 @@ export const canonicalErrors = errorTable({
     status: 422,
     exit: 2,
     retryable: false,
-    title: 'A value has no canonical form',
-    help: 'Values are JSON: integers within plus or minus 2^53 - 1, no NaN, no infinity, no -0, text that is valid Unicode, nesting of at most 64.',
+    title: 'A value cannot be encoded as canonical CBOR',
+    help: 'Use JSON values with valid Unicode strings and at most 64 levels of nesting. Integers must be within plus or minus 2^53 - 1. NaN, infinity and -0 are not supported.',
   },
   KONOR_CBOR_MALFORMED: {
     status: 400,
     exit: 2,
     retryable: false,
-    title: 'Bytes are not the CBOR they should be',
-    help: 'Send one well-formed RFC 8949 item with text keys and no tags. In a stored file or journal it means damage.',
+    title: 'The CBOR data is malformed',
+    help: 'Send one well-formed RFC 8949 item with string keys and no tags. If the data came from a stored file or the journal, that file is corrupt.',
   },
 })

@@ -2,19 +2,16 @@ import { KonorError } from './konor-error.ts'
 
 /** Why a system does not open a file, and what its reader can do. */
 const REASONS: Readonly<Record<string, readonly [why: string, help: string]>> = {
-  ENOENT: [
-    'there is no such file',
-    'Check the path: without a slash in front it begins in the current folder.',
-  ],
-  ENOTDIR: ['a part of its path is no folder', 'Check the path.'],
-  EISDIR: ['it is a folder', 'Name a file in it.'],
+  ENOENT: ['no such file or directory', 'Check the path. A relative path starts from the current directory.'],
+  ENOTDIR: ['a component of the path is not a directory', 'Check the path.'],
+  EISDIR: ['it is a directory', 'Specify a file inside the directory.'],
   EACCES: [
-    'you may not read it',
-    '`ls -l` shows who may read the file; who reads it must enter its folders, too.',
+    'permission denied',
+    'Check the permissions with `ls -l`. You also need access to every parent directory.',
   ],
   EPERM: [
-    'you may not read it',
-    '`ls -l` shows who may read the file; who reads it must enter its folders, too.',
+    'permission denied',
+    'Check the permissions with `ls -l`. You also need access to every parent directory.',
   ],
 }
 

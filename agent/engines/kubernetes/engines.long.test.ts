@@ -125,7 +125,10 @@ withCluster('an order gets the options of its own choice, and its upgrade outliv
     { helm: 'db', ...world.options() },
   ]
   const misplaced = { ...offer, engines: [{ terraform: 'db', timeout: '1m' }] }
-  t.regex((await apply('Offer', { name: 'postgres' }, misplaced)).detail ?? '', /timeout.*is only for helm/)
+  t.regex(
+    (await apply('Offer', { name: 'postgres' }, misplaced)).detail ?? '',
+    /timeout.*is supported only for helm/,
+  )
   await apply('Offer', { name: 'postgres' }, { ...offer, engines })
   const first = await runner('r1', 'runners')
   t.like(await ended(await order()), { state: 'succeeded' })

@@ -18,7 +18,7 @@ test('a node has drifted when it is there and stays on another revision', t => {
   t.is(caseOf({}, coming, { liveness: 'offline' }, { draining: true }), undefined)
   t.like(caseOf({}, coming, { fallback: { from: 4, reason: 'billing died' } }), {
     kind: 'group-drifted',
-    view: { reason: 'n1: serves revision 3, not 4 (billing died)' },
+    view: { reason: 'n1: serves revision 3 instead of 4 (billing died)' },
   })
 })
 

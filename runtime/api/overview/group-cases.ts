@@ -42,7 +42,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
         ? undefined
         : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
     const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-    const waits = `${reachText(group)}; ${why ?? 'it goes on when somebody says so'}`
+    const waits = `${reachText(group)}; ${why ?? `${reachText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`}`
     const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
     return refusing === undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
@@ -71,8 +71,7 @@ function reachText(group: GroupView): string {
   const { done, of, words } = spreadOf(group)
   const wave = group.rollout?.wave
   const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
-  const who = `${done.toLocaleString('en')} of ${nodes} ${done === 1 ? 'has' : 'have'}`
-  const reach = `${who} ${words === 'applied' ? 'applied it' : 'it'}`
+  const reach = `${words === 'applied' ? 'applied on' : 'delivered to'} ${done.toLocaleString('en')} of ${nodes}`
   return wave === undefined ? reach : `${waveText(wave)}, ${reach}`
 }
 
@@ -92,7 +91,7 @@ function driftOf(revision: number): Finding {
     const isComing = progress?.revision === revision && progress.phase !== 'rejected'
     if (isComing && fallback === undefined) return undefined
     const why = fallback?.reason ?? progress?.reason
-    return `serves revision ${active}, not ${revision}${why === undefined ? '' : ` (${why})`}`
+    return `serves revision ${active} instead of ${revision}${why === undefined ? '' : ` (${why})`}`
   }
 }
 

@@ -49,10 +49,11 @@ export async function needsOf({ reads, requests, upgrades, now }: Looked): Promi
       withDetails(reads, { ...one, reason: one.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ),
   }))
-  if (now === undefined) return { items, unseen: ['Alerts, sources and a freeze are not told of the past.'] }
+  if (now === undefined)
+    return { items, unseen: ['Alerts, sources and the freeze status are not available for past times.'] }
   const unknown = now.sources.filter(({ status }) => status.state === 'unknown').length
   const sources = unknown === 1 ? '1 source' : `${unknown} sources`
-  return { items, unseen: unknown === 0 ? [] : [`This central has not looked at ${sources} itself.`] }
+  return { items, unseen: unknown === 0 ? [] : [`This central has not polled ${sources}.`] }
 }
 
 type Uncompared = Partial<Record<NeedKind, number>>
@@ -112,7 +113,7 @@ async function deploymentCases(reads: StateReads): Promise<{ cases: Case[]; unco
 }
 
 function deploymentCase(kind: NeedKind, { path, waitsFor, held, actions, job }: DeploymentView): Case {
-  const reason = waitsFor === undefined ? (held ?? '') : `waits for ${waitsFor}`
+  const reason = waitsFor === undefined ? (held ?? '') : `waiting for ${waitsFor}`
   const verbs = (['abort', 'retry', 'promote'] as const).filter(verb => actions.includes(verb))
   return { kind, cause: job === '' ? path : job, view: { name: path, reason, verbs, job } }
 }
@@ -137,7 +138,7 @@ function sourceCases({ name, status: { failure, problems, kept } }: SourceView):
   const [first, ...others] = [
     ...(failure === undefined ? [] : [failure]),
     ...problems.map(({ file, line, message }) => `${file}:${line}: ${message}`),
-    ...kept.map(({ address, reason }) => `${address} is kept: ${reason}`),
+    ...kept.map(({ address, reason }) => `${address} was not pruned: ${reason}`),
   ]
   if (first === undefined) return []
   const reason = others.length === 0 ? first : `${first}; and ${others.length} more`
@@ -147,8 +148,8 @@ function sourceCases({ name, status: { failure, problems, kept } }: SourceView):
 function frozenCase(groups: readonly GroupView[]): Case {
   const held = groups.filter(({ frozen }) => frozen !== undefined).map(({ name }) => name)
   const more = held.length > CASES_MAX ? ` and ${held.length - CASES_MAX} more` : ''
-  const which = held.length === 0 ? '' : `; it holds up ${held.slice(0, CASES_MAX).join(', ')}${more}`
-  const reason = `no rollout reaches a further node until somebody thaws it${which}`
+  const which = held.length === 0 ? '' : `. Blocked groups: ${held.slice(0, CASES_MAX).join(', ')}${more}`
+  const reason = `rollouts are paused until the cluster is thawed${which}`
   return { kind: 'frozen', cause: '', view: { name: 'cluster', reason } }
 }
 

@@ -13,18 +13,18 @@ interface OfActor {
 }
 
 const tag = 'actors'
-const params = { address: text('an actor address, as `job/01J…`; its slashes need no encoding') }
+const params = { address: text('an actor address, such as `job/01J…`. Slashes do not need to be encoded') }
 
 export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const listSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'All actors, by address',
+    summary: 'List actors, sorted by address',
     query: pageQuery({
       ...atQuery,
-      kind: text('only of this kind, as `job`'),
-      state: text('only in this state, as the list shows it'),
+      kind: text('filter by kind, such as `job`'),
+      state: text('filter by state, as shown in the list'),
     }),
     answers: { 200: pageOf('Actor') },
   })
@@ -42,7 +42,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   const oneSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'One actor with its state and its machine, now or after any record',
+    summary: 'Get an actor with its state and statechart, now or at a past record',
     params,
     query: query(atQuery),
     answers: { 200: ref('ActorDetail') },
@@ -59,7 +59,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   const eventsSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'What the journal tells of one actor, newest first; a page may be short and still have a next',
+    summary: 'List the journal history of an actor, newest first. A short page can still have a next page',
     params,
     query: pageQuery(historyAtQuery),
     answers: { 200: pageOf('Event') },

@@ -49,8 +49,11 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
     status: oneOf('healthy', 'degraded'),
     cluster: text(),
     leader: nullable(ref('Central')),
-    raftTerm: { ...integer, description: 'the epoch' },
-    raftIndex: { ...integer, description: 'the newest record that this central has folded' },
+    raftTerm: { ...integer, description: 'the leader epoch' },
+    raftIndex: {
+      ...integer,
+      description: 'the sequence number of the last record that this central applied',
+    },
     nodes: array(ref('Central')),
     frozen: boolean,
     checks: array(object({ name: text(), ok: boolean, detail: text() })),
@@ -58,7 +61,7 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'authenticated',
     tag,
-    summary: 'Health of the cluster, and who leads it',
+    summary: 'Get the cluster health and the current leader',
     answers: { 200: status },
   })
   app.get('/api/v1/admin/status', { schema }, async request => {
@@ -82,10 +85,16 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered-command',
     tag,
-    summary: 'Bring back what a ConfigSet had: a new version, rolled out like any other',
+    summary: 'Restore an earlier version of a ConfigSet as a new version, and roll it out',
     body: closed(
       { namespace: { ...pathSchema, description: 'the path of the ConfigSet' } },
-      { version: { ...integer, minimum: 1, description: 'the one before, unless given' } },
+      {
+        version: {
+          ...integer,
+          minimum: 1,
+          description: 'the version to restore (default: the previous one)',
+        },
+      },
     ),
     answers: jobAnswers,
   })
@@ -125,9 +134,9 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Who changed what at a path and below it, with the values before and after; newest first',
+    summary: 'List changes at and below a path, with their authors and old and new values, newest first',
     query: pageQuery(),
-    params: { namespace: text('a path; its slashes need no encoding') },
+    params: { namespace: text('a path. Slashes do not need to be encoded') },
     answers: { 200: object({ items: array(event), next: nullable(text()) }) },
   })
   app.get<{ Params: { readonly namespace: string }; Querystring: PageQuery }>(

@@ -14,7 +14,7 @@ const tag = 'analytics'
 const time: Schema = {
   type: 'string',
   format: 'date-time',
-  description: 'ISO 8601; default: the newest sixty stretches',
+  description: 'ISO 8601 (default range: the latest 60 time buckets)',
 }
 
 interface HealthQuery {
@@ -48,7 +48,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'How a node does, and did',
+        summary: 'Get the current and past health of a node',
         params: nameParam,
         query: query({ from: time, to: time, resolution }),
         answers: { 200: ref('NodeHealth') },
@@ -67,7 +67,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
   const sort = {
     ...oneOf('name', 'round-trip', 'loss', 'lag', 'load', 'memory', 'heard'),
     default: 'name',
-    description: 'by name, or the worst first; what is measured moves between two pages',
+    description: 'sort by name, or least healthy first. The health order can change between pages',
   }
   app.get<{ Querystring: PageQuery & { readonly sort?: FleetOrder } }>(
     '/api/v1/analytics/nodes',
@@ -76,7 +76,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'Every node as it is now',
+        summary: 'List the current health of all nodes',
         query: pageQuery({ sort }),
         answers: { 200: pageOf('Vitals') },
       }),
@@ -100,7 +100,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'Versions of agents, with their nodes counted',
+        summary: 'Count nodes by agent version',
         query: pageQuery(),
         answers: { 200: pageOf('VersionShare') },
       }),
@@ -119,7 +119,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'Where nodes stand: cloud or on-premises, with their nodes counted',
+        summary: 'Count nodes by environment: cloud or on-premises',
         query: pageQuery(),
         answers: { 200: pageOf('PlatformShare') },
       }),
@@ -133,13 +133,13 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
 }
 
 function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
-  const filters = { state: oneOf('raised', 'cleared'), kind: text('such as flapping') }
+  const filters = { state: oneOf('raised', 'cleared'), kind: text('an alert kind, such as flapping') }
   const lists = [
-    ['/api/v1/alerts', 'alerts', 'Alerts, the newest first', {}],
+    ['/api/v1/alerts', 'alerts', 'List alerts, newest first', {}],
     [
       '/api/v1/analytics/anomalies',
       'anomalies',
-      'What was found out of the ordinary, the newest first',
+      'List detected anomalies, newest first',
       { answeredBy: 'leader' },
     ],
   ] as const
@@ -171,10 +171,10 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
 
 function testRoute(app: FastifyInstance, { control }: ApiContext): void {
   const answer = object({
-    receiver: text('its name; of a webhook its id and host'),
+    receiver: text("the receiver's name, or the ID and host of a webhook"),
     type: oneOf('slack', 'teams', 'pagerduty', 'mail', 'webhook'),
     taken: boolean,
-    answer: text('what it answered, or why it did not'),
+    answer: text("the receiver's response, or the reason for the failure"),
   })
   app.post(
     '/api/v1/alerts/test',
@@ -183,7 +183,7 @@ function testRoute(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Send a test to each receiver of alerts, and tell what each answered',
+        summary: 'Send a test notification to each alert receiver and return the results',
         answers: { 200: object({ items: array(answer) }) },
       }),
     },

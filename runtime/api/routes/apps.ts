@@ -19,9 +19,9 @@ const tag = 'apps'
 const params = { node: text(), name: text() }
 
 const SUMMARIES: Readonly<Record<AppAction, string>> = {
-  rollback: 'Go back to a release that was healthy, and stay there',
-  unpin: 'Follow the repository again',
-  retry: 'Try content again that did not become healthy',
+  rollback: 'Roll an application back to a healthy release and pin it',
+  unpin: 'Unpin an application so that it follows the repository again',
+  retry: 'Retry a release that did not become healthy',
 }
 
 /** Applications from Git, on the servers whose agents keep them. */
@@ -40,7 +40,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'Applications from Git on all servers',
+        summary: 'List the Git-deployed applications on all servers',
         query: pageQuery(),
         answers: { 200: pageOf('App') },
       }),
@@ -60,7 +60,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'One application on one server',
+        summary: 'Get an application on a server',
         params,
         answers: { 200: ref('App') },
       }),
@@ -78,7 +78,11 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
           summary: SUMMARIES[action],
           params,
           ...(action === 'rollback'
-            ? { body: nullable(closed({}, { to: text('a commit; the release before unless said') })) }
+            ? {
+                body: nullable(
+                  closed({}, { to: text('the commit to roll back to (default: the previous release)') }),
+                ),
+              }
             : {}),
           answers: { 202: ref('App') },
         }),

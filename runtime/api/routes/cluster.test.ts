@@ -7,6 +7,6 @@ test('a central that is alone says that there is none to hand over to', async t 
   t.is(answer.status, 409)
   t.regex(
     await answer.text(),
-    /KONOR_ENGINE_NO_SUCCESSOR.*the only one|the only one.*KONOR_ENGINE_NO_SUCCESSOR/s,
+    /KONOR_ENGINE_NO_SUCCESSOR.*the only central|the only central.*KONOR_ENGINE_NO_SUCCESSOR/s,
   )
 })

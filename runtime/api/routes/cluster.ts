@@ -21,7 +21,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
       schema: routeSchema({
         access: 'authenticated',
         tag,
-        summary: 'Whether the cluster is frozen',
+        summary: 'Get the freeze status of the cluster',
         answers,
       }),
     },
@@ -32,7 +32,12 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
     '/api/v1/freeze',
     {
       config: { hasNoRateLimit: true },
-      schema: routeSchema({ access: 'command', tag, summary: 'Freeze: stop all new stages', answers }),
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Freeze the cluster: pause all new rollouts',
+        answers,
+      }),
     },
     async request => {
       await control.freeze(callerOf(request))
@@ -44,7 +49,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
     '/api/v1/thaw',
     {
       config: { hasNoRateLimit: true },
-      schema: routeSchema({ access: 'command', tag, summary: 'End a freeze', answers }),
+      schema: routeSchema({ access: 'command', tag, summary: 'Thaw the cluster', answers }),
     },
     async request => {
       await control.thaw(callerOf(request))
@@ -59,7 +64,7 @@ export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'authenticated',
     tag: 'cluster',
-    summary: 'The centrals of this cluster: who leads, who follows, how far behind',
+    summary: 'List the centrals with their roles and replication lag',
     answers: { 200: object({ items: array(ref('Central')) }) },
   })
   app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
@@ -71,17 +76,20 @@ export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
 const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
 
 function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const address = { ...text('of a link, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
+  const address = { ...text('a link address, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
   const schema = routeSchema({
     access: 'command',
     tag: 'cluster',
-    summary: 'Tell agents where central is about to move; no address takes that back',
+    summary: "Announce central's future addresses to agents. An empty list withdraws the announcement",
     body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
     answers: {
       200: object({
         addresses: array(text()),
-        linked: { ...integer, description: 'nodes that are told within seconds' },
-        unlinked: array(text('a node that is told only when it links')),
+        linked: {
+          ...integer,
+          description: 'the number of connected nodes, which receive the announcement within seconds',
+        },
+        unlinked: array(text('a disconnected node, which receives the announcement when it reconnects')),
       }),
     },
   })
@@ -96,15 +104,15 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag: 'cluster',
-    summary: 'Give the lead to another central; answered when that one leads',
-    body: closed({}, { to: text('the name of a central; any other one, unless given') }),
-    answers: { 200: object({ from: text('the central that led'), leader: text(), epoch: integer }) },
+    summary: 'Hand leadership over to another central, and wait until it is the leader',
+    body: closed({}, { to: text('the name of the new leader (default: any other central)') }),
+    answers: { 200: object({ from: text('the previous leader'), leader: text(), epoch: integer }) },
   })
   app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
     if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
     throw new KonorError(
       'KONOR_ENGINE_NO_SUCCESSOR',
-      'this central is the only one: others can take the lead only where the journal is on NATS (konor up --journal)',
+      'this is the only central: a handover requires a journal on NATS (konor up --journal)',
     )
   })
 }
@@ -135,12 +143,12 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
       schema: routeSchema({
         access: 'filtered',
         tag: 'gossip',
-        summary: 'Members of gossip as central sees them, and how far its keys are',
+        summary: 'Get the gossip members and the key rotation status',
         answers: { 200: ref('Gossip') },
       }),
     },
     async request => {
-      demandClusterWide(readerOf({ control }, request), 'the members of gossip')
+      demandClusterWide(readerOf({ control }, request), 'the gossip members')
       return control.gossip()
     },
   )
@@ -152,7 +160,7 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
       schema: routeSchema({
         access: 'command',
         tag: 'gossip',
-        summary: 'Rotate the group key of gossip; no member is dropped',
+        summary: 'Rotate the gossip key without disconnecting members',
         answers: { 202: ref('Gossip') },
       }),
     },

@@ -33,7 +33,7 @@ interface ListQuery extends VersionQuery, RevealQuery, PageQuery {
 }
 
 const tag = 'config'
-const pathParams = { path: text('the ConfigSet path; its slashes need no encoding') }
+const pathParams = { path: text('the ConfigSet path. Slashes do not need to be encoded') }
 const keyParams = { ...pathParams, key: text() }
 interface FromQuery {
   readonly from?: number
@@ -41,13 +41,16 @@ interface FromQuery {
 }
 
 const fromQuery = {
-  supersede: { ...boolean, description: 'take back what is being rolled out, instead of waiting' },
+  supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
   from: startVersion,
 }
 const revealQuery = {
-  reveal: { ...boolean, description: 'the values behind sealed ones, for publishers; the audit tells of it' },
+  reveal: {
+    ...boolean,
+    description: 'decrypt sealed values. Requires the publisher role and is recorded in the audit log',
+  },
 }
-const versionQuery = { version: { ...integer, description: 'an older version of the path' } }
+const versionQuery = { version: { ...integer, description: 'an earlier version of the ConfigSet' } }
 
 export function configRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { holdsValues: true })
@@ -63,7 +66,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
   const rootSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'All ConfigSets',
+    summary: 'List ConfigSets',
     query: pageQuery(atQuery),
     answers: { 200: pageOf('ConfigSet') },
   })
@@ -75,7 +78,8 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
   const pathSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The declared head of a path, or with `recursive` the ConfigSets at and below it',
+    summary:
+      'Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path',
     query: pageQuery({ ...versionQuery, ...atQuery, ...revealQuery, recursive: boolean }),
     params: pathParams,
     answers: { 200: { anyOf: [ref('Path'), pageOf('ConfigSet')] }, 304: null },
@@ -106,7 +110,7 @@ function readKeys(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'One key of the declared head, or of `version`',
+    summary: 'Get one key from the head version, or from `version`',
     query: query({ ...versionQuery, ...atQuery, ...revealQuery }),
     params: keyParams,
     answers: { 200: ref('Key'), 304: null },
@@ -150,7 +154,10 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
 
   changeRoute(app, context)
 
-  const seal = { ...boolean, description: 'whether to seal it; otherwise as it was, or as its schema says' }
+  const seal = {
+    ...boolean,
+    description: 'whether to seal the value (default: unchanged, or as the schema requires)',
+  }
   const body = closed({ value: anyValue }, { seal })
   app.put<OfKey & { Querystring: FromQuery; Body: KeyBody }>(
     '/api/v1/config/:path/:key',
@@ -197,7 +204,7 @@ function removePathRoute(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Remove a whole ConfigSet that no group lists',
+        summary: 'Delete a ConfigSet that no group uses',
         query: query(forceQuery),
         params: pathParams,
         answers: jobAnswers,
@@ -233,7 +240,7 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag,
-    summary: 'Set and remove several keys of a path in one job; `If-Match` is the version of the path',
+    summary: 'Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version',
     query: query(fromQuery),
     params: pathParams,
     body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
@@ -262,13 +269,13 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag: 'config',
-    summary: 'The versions of a path, newest first',
+    summary: 'List the versions of a ConfigSet, newest first',
     query: pageQuery({
       ...atQuery,
-      changes: { ...boolean, description: 'also what each changed, key by key, and what became of its job' },
-      key: text('only the versions that changed this key, each with that change'),
+      changes: { ...boolean, description: 'include the changed keys and the job outcome of each version' },
+      key: text('return only the versions that changed this key, each with its change'),
     }),
-    params: { path: text('the ConfigSet path; its slashes need no encoding') },
+    params: { path: text('the ConfigSet path. Slashes do not need to be encoded') },
     answers: { 200: pageOf('History') },
   })
   app.get<{

@@ -20,18 +20,23 @@ import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
 
 const standing = {
   ...oneOf(...STANDINGS),
-  description: '`has it`: the agent serves the revision; `applied`: a program said so',
+  description:
+    '`has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it',
 }
 const way = object({ node: text(), steps: array(object({ at: time, is: standing }, { reason: text() })) })
 const wave = object(
   {
     target: text(),
-    nodes: { ...integer, description: 'nodes that no earlier wave had reached' },
+    nodes: { ...integer, description: 'the number of nodes that this wave adds' },
     counts: array(object({ at: time, nodes: mapOf(integer) })),
-    ways: { ...array(way), description: 'all nodes of a small wave; of a large one the first in trouble' },
+    ways: {
+      ...array(way),
+      description:
+        'the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first',
+    },
     troubled: integer,
   },
-  { offeredAt: { ...time, description: 'left out while the wave is only planned' } },
+  { offeredAt: { ...time, description: 'omitted until the wave starts' } },
 )
 const course = object(
   {
@@ -45,13 +50,16 @@ const course = object(
     decisions: array(
       object(
         { at: time, seq: integer, action: text() },
-        { by: text('a principal, or `policy/NAME`'), detail: text() },
+        { by: text('a caller, or `policy/NAME`'), detail: text() },
       ),
     ),
   },
   {
-    unknown: text('why nothing, or nothing further, is known'),
-    isPartial: { ...boolean, description: 'the journal is not read to the end yet: ask again' },
+    unknown: text('why the timeline is missing or incomplete'),
+    isPartial: {
+      ...boolean,
+      description: 'true if central is still reading the journal. Repeat the request for the rest',
+    },
     upTo: time,
     endedAt: time,
     isUndone: boolean,
@@ -85,8 +93,8 @@ export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   const courseSchema = routeSchema({
     access: 'filtered',
     tag: 'rollouts',
-    summary: 'How the rollout of a revision went: waves, nodes, checks and decisions, with their times',
-    query: query({ node: text('a node whose way is told as `way`'), ...historyAtQuery }),
+    summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
+    query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
     params: { ...nameParam, revision: integer },
     answers: { 200: course },
   })
@@ -112,10 +120,10 @@ export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   const mapSchema = routeSchema({
     access: 'filtered',
     tag: 'nodes',
-    summary: 'The names of all nodes by a label, and by where each stands with the revision of its group',
+    summary: 'List all node names, grouped by a label and by rollout status',
     query: query({
-      group: text('only the nodes of this group'),
-      by: { ...text('a label, or `group`, `version`, `revision`, `nothing`'), maxLength: 256 },
+      group: text('filter by group'),
+      by: { ...text('a label name, or one of `group`, `version`, `revision` and `nothing`'), maxLength: 256 },
       ...atQuery,
     }),
     answers: { 200: nodeMap },

@@ -31,7 +31,7 @@ interface KeyBody {
 }
 
 const tag = 'keys'
-const person = text('whose it is: the same person as their other keys and their tokens')
+const person = text('the user who owns the key. All keys and tokens of a user count as the same identity')
 
 const made = object(
   { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
@@ -44,7 +44,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag,
-    summary: 'Create an API key; it is in this answer only',
+    summary: 'Create an API key. The secret is returned only once',
     body: closed(
       { name: text() },
       { readOnly: boolean, teams: array(text()), person, expires: expiresSchema },
@@ -61,8 +61,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
   const rotation = routeSchema({
     access: 'command',
     tag,
-    summary:
-      'Replace the first key of the cluster, with which this is asked for; the new one is in this answer',
+    summary: 'Rotate the root key. Call this with the current root key. The response contains the new one',
     answers: { 201: made },
   })
   app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
@@ -75,7 +74,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'API keys, never the keys themselves',
+        summary: 'List API keys, without their secrets',
         query: pageQuery(),
         answers: { 200: pageOf('ApiKey') },
       }),
@@ -93,7 +92,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys',
+        summary: "Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys",
         params: { id: text() },
         answers: { 204: null },
       }),
@@ -114,7 +113,7 @@ function allowRoute(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Let `person/NAME` in again; browsers have to sign in anew',
+        summary: 'Restore access for `person/NAME`. The user must sign in again',
         params: { id: text() },
         answers: { 204: null },
       }),
@@ -139,26 +138,27 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
   const fields = {
     labels: {
       ...nodeLabelsSchema,
-      description: 'bound to each node that joins with it: groups select by them',
+      description:
+        'token labels for each node that joins with this token. Group selectors match these labels',
     },
-    namespace: { ...pathSchema, description: 'whose machines those are; of the cluster itself unless given' },
+    namespace: { ...pathSchema, description: 'the Namespace that owns the nodes (default: none)' },
     uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
     ephemeral: {
       type: 'boolean',
-      description: 'its nodes are forgotten when they end; `uses` counts those at a time',
+      description:
+        'creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes',
     },
     expires: expiresSchema,
   } as const
   const answers = {
     201: object(
       { id: text(), token: text(), uses: integer, expiresAt: time },
-      { address: text('where agents look for central, as the token has it') },
+      { address: text('the address of central that is embedded in the token') },
     ),
   }
   const create = async (body: TokenBody, request: FastifyRequest, reply: FastifyReply) => {
     const { group, labels, namespace, uses, expires, ephemeral } = body
-    if (labels === undefined && namespace !== undefined)
-      throw invalid('/namespace', 'expected labels beside it')
+    if (labels === undefined && namespace !== undefined) throw invalid('/namespace', 'requires labels')
     const wanted = {
       ...(labels && { binds: { labels, ...(namespace !== undefined && { namespace }) } }),
       ...(uses === undefined ? {} : { uses }),
@@ -171,7 +171,7 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
   const ofGroup = routeSchema({
     access: 'command',
     tag: 'tokens',
-    summary: 'Create a subscription token; its secret is in this answer only',
+    summary: 'Create a join token for a group. The secret is returned only once',
     params: nameParam,
     body: nullable(closed({}, fields)),
     answers,
@@ -184,7 +184,7 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag: 'tokens',
-    summary: 'Create a token that binds labels, adds a group, or both; its secret is in this answer only',
+    summary: 'Create a join token for labels, a group, or both. The secret is returned only once',
     body: closed({}, { group: nameSchema, ...fields }),
     answers,
   })
@@ -203,7 +203,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag: 'tokens',
-        summary: 'Tokens',
+        summary: 'List join tokens',
         query: pageQuery(),
         answers: { 200: pageOf('Token') },
       }),
@@ -221,7 +221,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag: 'tokens',
-        summary: 'Revoke a token',
+        summary: 'Revoke a join token',
         params: { id: text() },
         answers: { 204: null },
       }),
@@ -240,7 +240,7 @@ const expiresSchema: Schema = { ...timeout, examples: ['30m', '24h', '7d'] }
 function expiryMs(text: string): number {
   const expiresInMs = parseDuration(text)
   if (expiresInMs !== undefined && expiresInMs > 0) return expiresInMs
-  const message = 'expected a duration above zero, and of less than a century, such as 30m, 24h or 7d'
+  const message = 'expected a positive duration of less than 100 years, such as 30m, 24h or 7d'
   throw invalid('/expires', message)
 }
 

@@ -19,14 +19,10 @@ const FOLLOW_MS = 250
 const SILENT_LOOKS_MAX = 60
 
 const STEERING = [
-  [
-    'promote',
-    'rollout/promote',
-    'Let the plan at the gate be applied, or approve it; in `unknown`: plan anew',
-  ],
-  ['abort', 'rollout/abort', 'End what is ordered; an apply that has begun is stopped'],
-  ['retry', 'rollout/retry', 'Plan anew what is declared, and put drift right'],
-  ['undo', 'rollback', 'Order what ran before; its plan passes the gate'],
+  ['promote', 'rollout/promote', 'Approve the pending plan. In the state `unknown`, create a new plan'],
+  ['abort', 'rollout/abort', 'Abort the current operation, and stop a running apply'],
+  ['retry', 'rollout/retry', 'Plan the deployment again and repair drift'],
+  ['undo', 'rollback', 'Roll back to the previous configuration. The usual plan approvals apply'],
 ] as const
 
 interface ByPath {
@@ -38,14 +34,14 @@ interface ByName {
 }
 
 const tag = 'deployments'
-const params = { path: text('with its slashes') }
+const params = { path: text('the deployment path, including its slashes') }
 
 export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
     access: 'filtered',
     tag,
-    summary: "The offers that the caller's teams may order",
-    query: pageQuery({ search: text('words of name and description'), ...atQuery }),
+    summary: "List the offers that the caller's teams may deploy",
+    query: pageQuery({ search: text('search terms to match in the name and description'), ...atQuery }),
     answers: { 200: pageOf('CatalogEntry') },
   })
   app.get<{ Querystring: PageQuery & { readonly search?: string } }>(
@@ -57,7 +53,7 @@ export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
       return sealPage('catalog', reads.catalog(page, request.query.search))
     },
   )
-  const one = { tag, summary: 'One offer, with its form', query: query(atQuery), params: nameParam }
+  const one = { tag, summary: 'Get an offer with its form', query: query(atQuery), params: nameParam }
   app.get<ByName>(
     '/api/v1/catalog/:name',
     { schema: routeSchema({ access: 'filtered', ...one, answers: { 200: ref('CatalogEntry') } }) },
@@ -75,21 +71,25 @@ function listRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Deployments, and how many there are in each state',
+    summary: 'List deployments, with counts by state',
     query: pageQuery({
-      state: text(`any of these, with commas between: ${DEPLOYMENT_STATES.join(', ')}`),
-      uses: text('an offer'),
-      below: text('at this path, or below it'),
-      search: { ...text('words of path, offer, state, groups and labels'), maxLength: SEARCH_LENGTH_MAX },
-      behind: { ...boolean, description: 'whether the offer has a newer version' },
+      state: text(`filter by a comma-separated list of states: ${DEPLOYMENT_STATES.join(', ')}`),
+      uses: text('filter by offer'),
+      below: text('filter by path, including the paths below it'),
+      search: {
+        ...text('search terms to match in the path, offer, state, groups and labels'),
+        maxLength: SEARCH_LENGTH_MAX,
+      },
+      behind: { ...boolean, description: 'filter by whether the offer has a newer version' },
       shared: {
         ...boolean,
-        description: "those that others share with the caller's teams, in place of the caller's own",
+        description:
+          "list the deployments that are shared with the caller's teams instead of the caller's own",
       },
       sort: {
         ...oneOf('path', 'trouble'),
         description:
-          '`trouble`: what stands still, then what is under way, then what is ready; one that changes its state between two pages may be missed',
+          '`trouble` sorts blocked deployments first, then those in progress, then ready ones. A deployment that changes state between pages can be missed',
       },
       ...atQuery,
     }),
@@ -110,7 +110,7 @@ function filterIn({ state, ...rest }: ListQuery): DeploymentFilter {
   }
   const { below = '/' } = rest
   if (below !== '/' && !isPath(below.replace(/\/$/, '')))
-    refuse(`below: expected a path, as in /shop/staging, got ${JSON.stringify(below)}`)
+    refuse(`below: expected a path such as /shop/staging, got ${JSON.stringify(below)}`)
   const states = state
     ?.split(',')
     .map(
@@ -137,19 +137,20 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
     }),
   })
   listRoute(app, context)
-  app.get<ByPath>(`${url}/:path`, read('One deployment', 'Deployment'), async (request, reply) =>
+  app.get<ByPath>(`${url}/:path`, read('Get a deployment', 'Deployment'), async (request, reply) =>
     (await readsAt(context, request, reply)).deployment(pathOf(request)),
   )
   app.get<ByPath>(
     '/api/v1/engine-plans/:path',
-    read("The newest plan of a deployment's engine", 'EnginePlan'),
+    read('Get the latest engine plan of a deployment', 'EnginePlan'),
     async (request, reply) => (await readsAt(context, request, reply)).deploymentPlan(pathOf(request)),
   )
   const summary =
-    'Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone'
+    'Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes'
   const forget = {
     ...boolean,
-    description: 'for publishers: end it without its engine; what it made may live on',
+    description:
+      'remove the deployment without running its engine, so its resources may still exist. Requires the publisher role',
   }
   app.delete<ByPath & { Querystring: { readonly forget?: boolean } }>(
     `${url}/:path`,
@@ -179,7 +180,7 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const seen = {
     plan: {
-      ...text('the digest of the plan that was looked at, or its beginning'),
+      ...text('the digest of the reviewed plan, or a prefix of it'),
       pattern: '^[0-9a-f]{8,64}$',
     },
   }
@@ -209,7 +210,7 @@ export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered',
     tag: 'jobs',
     summary:
-      'What the engines of a job said, without secrets; as SSE from the first line until the event `end`',
+      'Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event',
     query: query(),
     params: { id: text() },
     answers: { 200: ref('JobLog') },
@@ -231,7 +232,7 @@ export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
     try {
       await followLog(context, request, reply, read)
     } catch (err) {
-      context.logger.warn({ err, traceId: request.traceId }, 'a log is followed no further')
+      context.logger.warn({ err, traceId: request.traceId }, 'stopped streaming a job log')
     } finally {
       leave()
       reply.raw.end()

@@ -14,7 +14,9 @@ interface ByPath {
   readonly Params: { readonly path: string }
 }
 
-export const stateField = text(`the state file in base64; at most ${ENGINE_STATE_BYTES_MAX / 2 ** 20} MiB`)
+export const stateField = text(
+  `the base64-encoded state file, at most ${ENGINE_STATE_BYTES_MAX / 2 ** 20} MiB`,
+)
 
 export function decodeState(base64: string): Uint8Array {
   const bytes = Buffer.from(base64, 'base64')
@@ -31,11 +33,11 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
   const common = {
     access: 'command',
     tag: 'deployments',
-    params: { path: text('with its slashes') },
+    params: { path: text('the deployment path, including its slashes') },
   } as const
   const pull = routeSchema({
     ...common,
-    summary: "Read a deployment's engine state; needs the publisher role, and is audited",
+    summary: "Get a deployment's engine state. Requires the publisher role and is recorded in the audit log",
     answers: { 200: object({ path: text(), state: stateField }) },
   })
   app.get<ByPath>(url, { config: { answeredBy: 'leader' }, schema: pull }, async (request, reply) => {
@@ -47,7 +49,7 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
   })
   const push = routeSchema({
     ...common,
-    summary: "Replace a deployment's engine state; needs the publisher role, and approvals apply",
+    summary: "Replace a deployment's engine state. Requires the publisher role, and approval rules apply",
     body: closed({ state: stateField }),
     answers: jobAnswers,
   })

@@ -16,10 +16,10 @@ interface EventsQuery {
 }
 
 const STREAM =
-  'Each message has an `id`, the type of the event as `event`, and an `Event` as `data`. ' +
-  'Where the position asked for is compacted or of another timeline, the message `reset` with a `Reset` comes in place of what is lost. ' +
-  'A message without `data` only moves the position. Before the first `id`, the position is `Konor-Index` followed by `.999999999`. ' +
-  'To resume at another central, also send TIMELINE-SEQ of the position as `?index=`: one that is behind would answer `reset`.'
+  'Each message has an `id`, the event type in `event`, and an `Event` in `data`. ' +
+  'If the requested position was compacted or belongs to another journal timeline, a `reset` message with a `Reset` replaces the lost events. ' +
+  'A message without `data` only advances the position. Before the first `id`, the position is `Konor-Index` followed by `.999999999`. ' +
+  'To resume on another central, also send the TIMELINE-SEQ part of the position as `?index=`. Otherwise, a lagging central responds with `reset`.'
 
 /** How soon a reader connects again, in milliseconds. */
 const RECONNECT_MS = 1000
@@ -29,14 +29,14 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag: 'events',
-    summary: 'Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly',
+    summary: 'Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`',
     query: query({
       since: sinceSchema,
-      group: text('only events that concern this group'),
+      group: text('filter by group'),
       typed: {
         ...boolean,
         default: true,
-        description: 'false: every event is a `message`, for browsers, which hear only types that they name',
+        description: 'if false, every event has the type `message`, so a browser needs only one listener',
       },
     }),
     answers: { 200: text(STREAM) },

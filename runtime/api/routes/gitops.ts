@@ -15,7 +15,7 @@ import { jobAnswers, pageQuery, routeSchema } from '../schemas/route-schema.ts'
 import { maySeeSource, syncSource } from './sources.ts'
 
 const tag = 'gitops'
-const next = nullable(text('cursor of the next page'))
+const next = nullable(text('the cursor for the next page'))
 
 /** Sources and delivered deployments side by side, as Nestor names them. */
 export function gitopsRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -28,8 +28,7 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary:
-      'All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last',
+    summary: 'List all sources, and the deployments that are delivered to Git with their last Argo CD status',
     query: pageQuery(),
     answers: { 200: object({ sources: array(ref('Source')), items: array(ref('Deployment')), next }) },
   })
@@ -49,14 +48,14 @@ function syncRoute(app: FastifyInstance, context: ApiContext): void {
   const body = closed(
     {},
     {
-      source: { ...nameSchema, description: 'is read now, as by `sources/{name}/sync`' },
-      deployment: text('a path: it is delivered and synced anew, as by `rollout/retry`'),
+      source: { ...nameSchema, description: 'the source to poll now, as with `sources/{name}/sync`' },
+      deployment: text('the path of a deployment to deliver and sync again, as with `rollout/retry`'),
     },
   )
   const schema = routeSchema({
     access: 'command',
     tag,
-    summary: 'Read one source now, or put one deployment right in Git and Argo CD; the latter is a job',
+    summary: 'Poll a source now, or start a job that reconciles a deployment in Git and Argo CD',
     body: { ...body, minProperties: 1, maxProperties: 1 },
     answers: { ...jobAnswers, 200: { anyOf: [ref('Sync'), ref('Job')] } },
   })
@@ -78,13 +77,13 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
     folder: text(),
     commit: text(),
     job: text(),
-    by: text('who ordered it'),
+    by: text('the caller who requested the change'),
   })
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The commits of deployments, newest first, also of deleted ones; from the audit',
-    query: pageQuery({ deployment: text('a path') }),
+    summary: 'List deployment commits from the audit log, newest first. Includes deleted deployments',
+    query: pageQuery({ deployment: text('filter by deployment path') }),
     answers: { 200: object({ items: array(commit), next }) },
   })
   app.get<{ Querystring: PageQuery & { readonly deployment?: string } }>(

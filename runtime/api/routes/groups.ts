@@ -17,14 +17,14 @@ interface ByName {
 
 const tag = 'groups'
 const params = nameParam
-const awaited = { ...boolean, description: 'only nodes in trouble or on their way' }
+const awaited = { ...boolean, description: 'return only nodes that have a problem or are still updating' }
 
 /** What belongs to a group; the group itself is served as every kind is. */
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const revisions = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The revisions of a group, newest first',
+    summary: 'List the revisions of a group, newest first',
     query: pageQuery(atQuery),
     params,
     answers: { 200: pageOf('Revision') },
@@ -44,7 +44,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const diff = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'What differs between two revisions',
+    summary: 'Compare two revisions',
     query: { ...diffQuery, required: ['from', 'to'] },
     params,
     answers: { 200: ref('Diff') },
@@ -61,7 +61,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const nodes = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'How far each node of the group is',
+    summary: 'List the nodes of a group with their rollout progress',
     query: pageQuery({ awaited, ...atQuery }),
     params,
     answers: { 200: pageOf('GroupNode') },
@@ -84,7 +84,8 @@ function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
   const effective = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The effective configuration, committed or of `revision`, and where each value comes from',
+    summary:
+      'Get the merged configuration of the committed revision or of `revision`, with the origin of each value',
     query: query({ revision: integer, ...atQuery }),
     params,
     answers: { 200: ref('Effective') },
@@ -102,11 +103,11 @@ function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
 }
 
 const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
-  pause: 'Pause the rollout: no further node gets the candidate',
+  pause: 'Pause the rollout, so that no more nodes receive the candidate',
   resume: 'Resume a paused rollout',
-  promote: 'Let the rollout go on where its policy waits for a person',
-  abort: 'Abort the rollout: nodes go back to what is committed',
-  retry: 'Retry what was rejected, quarantined or held back',
+  promote: 'Promote a rollout that is waiting for manual promotion',
+  abort: 'Abort the rollout and return the nodes to the committed revision',
+  retry: 'Retry a rejected, quarantined or held change',
 }
 
 const ACTIONS = Object.keys(SUMMARIES) as RolloutAction[]
@@ -118,7 +119,7 @@ const promotion = nullable(
       wave: {
         ...integer,
         minimum: 1,
-        description: 'the wave to promote: 409 if the rollout is at another wave',
+        description: 'the wave to promote. The response is 409 if the rollout is at another wave',
       },
     },
   ),
@@ -151,7 +152,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       },
     )
 
-  const summary = 'Keep the running version after a rollback: declare it as the head of each held path'
+  const summary = 'Accept a rollback: make the running version the head of each held path'
   app.post<ByName>(
     '/api/v1/groups/:name/rollout/keep',
     { schema: routeSchema({ access: 'command', ...common, summary }) },
@@ -165,7 +166,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const undo = routeSchema({
     access: 'filtered',
     tag: 'rollouts',
-    summary: 'The revision whose content an undo would bring back now: `to` of a rollback',
+    summary: 'Get the revision that a rollback would restore by default',
     params,
     answers: { 200: object({ to: nullable(integer) }) },
   })
@@ -180,7 +181,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag: 'rollouts',
-    summary: 'Roll back: a new revision that restores the pins of revision `to`, or of the one before',
+    summary: 'Roll back: create a revision that restores revision `to`, or the previous revision',
     params,
     body: nullable(closed({}, { to: integer })),
     answers: jobAnswers,

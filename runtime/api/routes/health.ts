@@ -13,7 +13,7 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
       schema: routeSchema({
         access: 'public',
         tag: 'health',
-        summary: 'Whether the process lives',
+        summary: 'Check liveness',
         answers: { 200: object({ status: oneOf('live'), version: text() }) },
       }),
     },
@@ -26,7 +26,7 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
       schema: routeSchema({
         access: 'public',
         tag: 'health',
-        summary: 'Whether this central can serve, with a line for each check',
+        summary: 'Check readiness, with the result of each check',
         answers: { 200: ref('Health'), 503: ref('Health') },
       }),
     },
@@ -53,7 +53,7 @@ export function metricsRoutes(app: FastifyInstance, { control, metrics, streams 
       schema: routeSchema({
         access: 'filtered',
         tag: 'health',
-        summary: 'Metrics in the Prometheus text format',
+        summary: 'Get metrics in the Prometheus text format',
         answers: { 200: text() },
         produces: [RAW_TYPE],
       }),

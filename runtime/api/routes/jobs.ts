@@ -33,7 +33,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
   const listSchema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Jobs, newest first',
+    summary: 'List jobs, newest first',
     query: pageQuery({ state: states, group: text(), ...atQuery }),
     answers: { 200: pageOf('Job') },
   })
@@ -54,7 +54,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'One job',
+        summary: 'Get a job',
         query: query(atQuery),
         params,
         answers: { 200: ref('Job') },
@@ -72,7 +72,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'The plan that the job runs',
+        summary: 'Get the plan of a job',
         query: query(atQuery),
         params,
         answers: { 200: ref('Plan') },
@@ -89,7 +89,7 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered-command',
     tag,
     summary:
-      'Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed',
+      'Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes',
     params,
     body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
     answers: jobAnswers,
@@ -110,7 +110,7 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'Retry what is paused or failed',
+        summary: 'Retry a paused or failed job',
         params,
         answers: jobAnswers,
       }),

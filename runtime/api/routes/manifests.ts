@@ -35,8 +35,14 @@ const body = closed({
     closed(
       { file: text(), text: text() },
       {
-        offers: { ...mapOf(mapOf(text())), description: 'offer → path beside the manifest → base64' },
-        modes: { ...mapOf(mapOf(fileModeSchema)), description: 'offer → path beside the manifest → mode' },
+        offers: {
+          ...mapOf(mapOf(text())),
+          description: 'base64 file contents, by offer name and path relative to the manifest',
+        },
+        modes: {
+          ...mapOf(mapOf(fileModeSchema)),
+          description: 'file modes, by offer name and path relative to the manifest',
+        },
       },
     ),
   ),
@@ -52,12 +58,12 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
   const schema = routeSchema({
     access: 'command',
     tag,
-    summary: 'Declare manifests, atomically; with `dryRun` only say what would happen',
+    summary: 'Apply manifests atomically. With `dryRun`, only report the result',
     query: query({
       dryRun: boolean,
       plan: digest,
       onFailure: oneOf('keep', 'rollback-all'),
-      supersede: { ...boolean, description: 'take back what is being rolled out, instead of waiting' },
+      supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
     }),
     body,
     answers: { ...jobAnswers, 200: { anyOf: [ref('Job'), dryRunSchema] } },
@@ -105,7 +111,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'The compiled plan and its digest',
+        summary: 'Compile manifests into a plan, and return it with its digest',
         body,
         answers: { 200: ref('Plan') },
       }),
@@ -123,7 +129,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'What would change',
+        summary: 'Show what manifests would change',
         body,
         answers: { 200: ref('Diff') },
       }),
@@ -141,26 +147,26 @@ function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
     {
       group: text(),
       policy: text(),
-      running: { ...integer, description: 'the revision that its nodes have' },
+      running: { ...integer, description: "the revision that the group's nodes run" },
     },
     { changes: array(ref('EntryDiff')) },
   )
   const look = object({
-    told: { ...integer, description: 'nodes that have told what they run' },
-    unheard: names('a node that has not come'),
-    tooOld: names('a node whose agent cannot tell what it runs'),
-    unknownNodes: names('what an agent calls itself whose key this data does not know'),
-    unknownGroups: names('a group that a node serves, and is not in by this data'),
+    told: { ...integer, description: 'the number of nodes that reported their revisions' },
+    unheard: names('a node that has not connected'),
+    tooOld: names('a node whose agent is too old to report its revisions'),
+    unknownNodes: names("the self-reported name of an agent whose key is not in this central's data"),
+    unknownGroups: names("a group that a node serves without being a member in this central's data"),
   })
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'What nodes run that restored or copied data lacks: what taking over changes',
+    summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
     answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
   })
   app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
     // The bundles of nodes do not say which path a value is of, so nothing of them can be left out for a reader.
-    demandAll(readerOf(context, request), 'what the fleet runs')
+    demandAll(readerOf(context, request), 'the configuration of all nodes')
     return context.control.fleetDiff()
   })
 }
@@ -173,7 +179,7 @@ function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag: 'policies',
-        summary: 'Play policies through, and tell the shortest story that breaks a promise',
+        summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
         body,
         answers: { 200: ref('PolicyVerdict') },
       }),

@@ -21,7 +21,7 @@ const forgetBody = closed(
   { process: { ...text('the name of the process'), minLength: 1, maxLength: LINK_TEXT_LENGTH_MAX } },
   {
     group: {
-      ...text('required when the process is absent from several groups'),
+      ...text('required if the process is missing from several groups'),
       minLength: 1,
       maxLength: LINK_TEXT_LENGTH_MAX,
     },
@@ -35,7 +35,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'Nodes',
+        summary: 'List nodes',
         query: pageQuery(atQuery),
         answers: { 200: pageOf('Node') },
       }),
@@ -52,7 +52,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'One node',
+        summary: 'Get a node',
         query: query(atQuery),
         params,
         answers: { 200: ref('Node') },
@@ -72,7 +72,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'Drain: the node keeps what it runs and gets no further rollout',
+        summary: 'Drain a node. It stays on its current revisions, and rollouts skip it',
         params,
         answers: { 200: ref('Node') },
       }),
@@ -90,7 +90,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'End a drain: the node gets what its groups committed meanwhile, and counts again',
+        summary: 'End a drain. The node receives the committed revisions and takes part in rollouts again',
         params,
         answers: { 200: ref('Node') },
       }),
@@ -111,7 +111,7 @@ function nodeRemovalRoutes(app: FastifyInstance, { control }: ApiContext): void 
       schema: routeSchema({
         access: 'filtered-command',
         tag,
-        summary: 'Stop waiting for an absent process, until it runs on this node again',
+        summary: 'Stop waiting for a missing process until it runs on this node again',
         params,
         body: forgetBody,
         answers: { 200: ref('Node') },

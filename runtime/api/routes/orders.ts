@@ -22,13 +22,16 @@ interface Orders {
   readonly Body: { readonly deployments: readonly OrderBody[] }
 }
 
-const required = { path: text('of the deployment'), uses: text('an offer of the catalog') }
+const required = { path: text('the deployment path'), uses: text('the name of an offer in the catalog') }
 const optional = {
-  version: { type: 'integer', minimum: 1, description: 'pins this version of the offer' },
-  with: { ...mapOf(anyValue), description: `what is chosen; a value may be { "$output": "PATH#NAME" }` },
-  for: array(text('a group whose processes get what it gives out')),
-  share: array(text('a team whose deployments may refer to it')),
-  prefix: text('stands before the name of each output'),
+  version: { type: 'integer', minimum: 1, description: 'the offer version to pin' },
+  with: {
+    ...mapOf(anyValue),
+    description: 'the input values. Reference another deployment\'s output with { "$output": "PATH#NAME" }',
+  },
+  for: array(text('a group whose processes receive the outputs')),
+  share: array(text('a team whose deployments may reference the outputs')),
+  prefix: text('a prefix for every output name'),
   upgrade: oneOf('first', 'never'),
   labels: mapOf(text()),
 }
@@ -36,7 +39,7 @@ const order = closed(required, optional)
 const orderWithOptions = closed(required, {
   ...optional,
   replace: {
-    ...array({ ...text('a resource to destroy and create again'), minLength: 1, maxLength: 512 }),
+    ...array({ ...text('a resource to destroy and recreate'), minLength: 1, maxLength: 512 }),
     minItems: 1,
     maxItems: REPLACED_MAX,
   },
@@ -56,7 +59,7 @@ interface Deploy {
 function deployRoutes(app: FastifyInstance, context: ApiContext): void {
   const common = { access: 'command', tag: 'deployments', body: orderWithOptions } as const
   const bodyLimit = MANIFEST_BODY_BYTES_MAX
-  const summary = 'Order an offer at a path, or change that order'
+  const summary = 'Create or update a deployment'
   app.post<Deploy>(
     '/api/v1/deploy',
     {
@@ -74,7 +77,7 @@ function deployRoutes(app: FastifyInstance, context: ApiContext): void {
   )
   const preview = routeSchema({
     ...common,
-    summary: 'Show the plan of an order; nothing is changed',
+    summary: 'Preview the plan for a deployment without changing anything',
     answers: { 200: dryRunSchema },
   })
   app.post<Deploy>(
@@ -113,13 +116,13 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'All that would refuse these orders; nothing is changed',
+        summary: 'Validate deployments without changing anything',
         ...validation,
       }),
     },
     async request => control.validateOrders(sourcesOf(request.body), callerOf(request)),
   )
-  const forTeam = 'All that would refuse these orders of a member of this team; nothing is changed'
+  const forTeam = 'Validate deployments as a member of this team, without changing anything'
   app.post<Orders & { Params: { readonly name: string } }>(
     '/api/v1/teams/:name/validate',
     {

@@ -29,13 +29,13 @@ import { withHindrances } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
 const tag = 'overview'
-const unseen = array(text('what the answer cannot tell of, as a sentence'))
+const unseen = array(text('a sentence that describes data that is missing from the response'))
 
 const oneCase = object(
-  { name: text('a name, a path, an id; of an alert its subject'), reason: text() },
+  { name: text('a name, path or ID, or the subject of an alert'), reason: text() },
   {
-    waits: text('of a rollout that nodes refuse: what it waits for'),
-    nodes: array(text('a node that the reason names')),
+    waits: text('what the rollout is waiting for, if nodes rejected it'),
+    nodes: array(text('a node that the reason mentions')),
     verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
     revision: integer,
     committed: integer,
@@ -48,7 +48,12 @@ const oneCase = object(
 )
 const need = object(
   { kind: oneOf(...Object.keys(NEED_TONES)), count: integer, cases: array(oneCase) },
-  { isRemainder: { ...boolean, description: 'all further cases of its kind, whatever their causes' } },
+  {
+    isRemainder: {
+      ...boolean,
+      description: 'true if the item combines all remaining cases of its kind, regardless of cause',
+    },
+  },
 )
 const overview = object({
   groups: object({ all: integer, steady: integer, moving: integer, items: array(ref('Group')) }),
@@ -57,7 +62,7 @@ const overview = object({
 })
 const found = object(
   { kind: oneOf(...FOUND_KINDS), name: text() },
-  { path: text('of a key: its ConfigSet'), state: text(), detail: text() },
+  { path: text('the ConfigSet that contains the key'), state: text(), detail: text() },
 )
 
 /** What needs the caller, what moves, and a search of everything: each made of reads that the caller may do. */
@@ -65,7 +70,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   const needs = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'What waits for a person or went wrong, the gravest first; one item for each cause',
+    summary: 'List the problems that need attention, most severe first, with one item per cause',
     query: query(atQuery),
     answers: { 200: object({ items: array(need), unseen }) },
   })
@@ -76,7 +81,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   const moving = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The rollouts and deployments that go on by themselves, and the rest in numbers',
+    summary: 'List the rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overview },
   })
@@ -88,10 +93,16 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     access: 'filtered',
     tag,
     summary:
-      'Find names, keys, values, people and jobs; values that are sealed or look secret are not searched',
+      'Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded',
     query: query({
-      search: { ...text('words, all of which stand in what is found'), maxLength: 200 },
-      limit: { ...integer, minimum: 1, maximum: 100, default: 5, description: 'of each kind' },
+      search: { ...text('search terms. A result must contain all of them'), maxLength: 200 },
+      limit: {
+        ...integer,
+        minimum: 1,
+        maximum: 100,
+        default: 5,
+        description: 'the maximum number of results per kind',
+      },
       ...atQuery,
     }),
     answers: { 200: object({ items: array(found), counts: mapOf(integer), unseen }) },

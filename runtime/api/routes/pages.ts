@@ -40,10 +40,10 @@ const FOR_EVER = 'public, max-age=31536000, immutable'
 /** Kept, but asked about each time: its tag says whether it changed. */
 const ASK_FIRST = 'no-cache'
 
-const NOT_BUILT = `This central runs, but the inspector was not built.
+const NOT_BUILT = `Central is running, but the inspector was not built.
 
-Build it in the checkout with "npm install && npm run build", then start central again.
-Until then: konor get groups, konor watch.
+Run "npm install && npm run build" in the checkout, then restart central.
+Until then, use "konor get groups" and "konor watch".
 `
 
 /** Not in the OpenAPI document: pages are for people. They hold no data, so they need no key. */
@@ -64,7 +64,7 @@ export function pageRoutes(app: FastifyInstance, { pages, centrals, options }: A
     const { file: name } = request.params
     const file = pages.get(`assets/${name}`)
     if (file === undefined)
-      throw new KonorError('KONOR_API_NOT_FOUND', 'the inspector has no such file: load its page again')
+      throw new KonorError('KONOR_API_NOT_FOUND', 'inspector file not found: reload the page')
     return sendFile(request, reply, file, HASHED.test(name) ? FOR_EVER : ASK_FIRST)
   })
 

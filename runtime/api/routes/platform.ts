@@ -14,8 +14,11 @@ export function dependencyRoutes(app: FastifyInstance, context: ApiContext): voi
   const schema = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Which deployment refers to which, in the order of making',
-    query: query({ path: text('only what this one needs, and what a change of it would touch'), ...atQuery }),
+    summary: 'Get the dependency graph of deployments, in creation order',
+    query: query({
+      path: text('return only the dependencies and dependents of this deployment'),
+      ...atQuery,
+    }),
     answers: { 200: ref('Dependencies') },
   })
   for (const url of ['/api/v1/dependencies', '/api/v1/dependencies/graph'])
@@ -30,7 +33,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The namespaces that have a quota, and how much of it is used',
+    summary: 'List the Namespaces that have a quota, with their usage',
     query: pageQuery(atQuery),
     answers: { 200: pageOf('Quota') },
   })
@@ -41,7 +44,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
   const ofTeam = routeSchema({
     access: 'filtered',
     tag: 'teams',
-    summary: 'The quotas of the namespaces where a team may order, and of those above them',
+    summary: 'List the quotas of the Namespaces where a team may deploy, and of their parents',
     query: pageQuery(atQuery),
     params: nameParam,
     answers: { 200: pageOf('Quota') },
@@ -58,9 +61,9 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
   const one = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'The quota of one namespace',
+    summary: 'Get the quota of a Namespace',
     query: query(atQuery),
-    params: { path: text('with its slashes') },
+    params: { path: text('the Namespace path, including its slashes') },
     answers: { 200: ref('Quota') },
   })
   app.get<{ Params: { readonly path: string } }>(

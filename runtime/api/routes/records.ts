@@ -24,23 +24,24 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   const record = object(
     { seq: integer, at: time, events: array(event) },
     {
-      more: { ...integer, description: 'further events of the record' },
-      by: text('who did it, as `key/ana`'),
-      action: text('what was done, as the audit has it'),
+      more: { ...integer, description: 'the number of additional events in the record' },
+      by: text('the caller, such as `key/ana`'),
+      action: text('the action, as recorded in the audit log'),
     },
   )
   const schema = routeSchema({
     access: 'filtered',
     tag: 'events',
-    summary: 'The records around a sequence, the oldest first: each is a moment for `?at=`',
+    summary:
+      'List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`',
     query: query({
-      around: { ...integer, minimum: 1, description: 'the newest record, unless given' },
+      around: { ...integer, minimum: 1, description: 'a sequence number (default: the latest record)' },
       limit: { ...integer, minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
     }),
     answers: { 200: object({ items: array(record), first: integer, last: integer }) },
   })
   app.get<{ Querystring: RecordsQuery }>('/api/v1/records', { schema }, async request => {
-    demandAll(readerOf(context, request), 'the records of the journal')
+    demandAll(readerOf(context, request), 'the journal records')
     return control.records(request.query.around, request.query.limit)
   })
 
@@ -60,13 +61,13 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag: 'events',
-        summary: 'One record, with what its actors said to one another',
+        summary: 'Get a journal record with the messages between its actors',
         params: { seq: { ...integer, minimum: 1 } },
         answers: { 200: detail },
       }),
     },
     async (request, reply) => {
-      demandAll(readerOf(context, request), 'the records of the journal')
+      demandAll(readerOf(context, request), 'the journal records')
       const gone = new AbortController()
       reply.raw.once('close', () => gone.abort())
       return control.record(request.params.seq, AbortSignal.any([gone.signal, closing]))
@@ -79,17 +80,23 @@ function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
   const schema = routeSchema({
     access: 'authenticated',
     tag: 'events',
-    summary: 'The record that was the newest at a time: `?at=` with it shows what central knew then',
-    query: query({ time: { ...time, description: 'ISO 8601 with a zone; now, unless given' } }),
+    summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
+    query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
     answers: {
-      200: object({ seq: integer, at: time }, { until: { ...time, description: 'of the next record' } }),
+      200: object(
+        { seq: integer, at: time },
+        { until: { ...time, description: 'the time of the next record' } },
+      ),
     },
   })
   app.get<{ Querystring: { readonly time?: string } }>('/api/v1/moment', { schema }, async request => {
     const { time: asked } = request.query
     const wallMs = asked === undefined ? undefined : Date.parse(asked)
     if (Number.isNaN(wallMs))
-      throw new KonorError('KONOR_API_INVALID_REQUEST', 'time: expected one such as 2026-03-01T12:00:00Z')
+      throw new KonorError(
+        'KONOR_API_INVALID_REQUEST',
+        'time: expected a timestamp such as 2026-03-01T12:00:00Z',
+      )
     return control.moment(wallMs)
   })
 }
@@ -100,11 +107,11 @@ export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'filtered',
     tag: 'audit',
-    summary: 'Who did what, newest first',
+    summary: 'List audit log entries, newest first',
     query: pageQuery({
       ...historyAtQuery,
-      actor: text('who: `key/ID`'),
-      resource: text('an actor address'),
+      actor: text('filter by caller, such as `key/ID`'),
+      resource: text('filter by resource, as an actor address'),
       action: text(),
       from: time,
       to: time,

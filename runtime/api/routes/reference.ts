@@ -12,7 +12,7 @@ export function openApiRoutes(app: FastifyInstance): void {
       schema: routeSchema({
         access: 'authenticated',
         tag: 'meta',
-        summary: 'This document',
+        summary: 'Get this OpenAPI document',
         answers: { 200: { type: 'object' } },
       }),
     },
@@ -27,8 +27,8 @@ export function errorPageRoutes(app: FastifyInstance): void {
   const schema = routeSchema({
     access: 'public',
     tag: 'meta',
-    summary: 'What an error code means and what to do',
-    params: { page: text('a code in lower case, with dashes') },
+    summary: 'Get the documentation of an error code',
+    params: { page: text('an error code in lower case, with dashes') },
     answers: { 200: text() },
     produces: [MARKDOWN, RAW_TYPE],
   })
@@ -38,7 +38,7 @@ export function errorPageRoutes(app: FastifyInstance): void {
     async ({ params, headers }, reply) => {
       const code = ERROR_CODES.find(known => errorPageName(known) === params.page)
       if (code === undefined)
-        throw new KonorError('KONOR_API_NOT_FOUND', `there is no error page ${JSON.stringify(params.page)}`)
+        throw new KonorError('KONOR_API_NOT_FOUND', `error page ${JSON.stringify(params.page)} not found`)
       // A browser would save Markdown to a file, and shows plain text.
       const type = headers.accept?.includes('text/html') === true ? RAW_TYPE : MARKDOWN
       return reply.type(`${type}; charset=utf-8`).send(errorPage(code))

@@ -67,7 +67,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Play manifests on a simulated copy of this cluster; nothing changes',
+        summary: 'Rehearse manifests on a simulated copy of this cluster, without changing anything',
         body,
         answers: { 202: ref('Rehearsal') },
       }),
@@ -81,7 +81,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
 
   const list = object({
     items: array(ref('Rehearsal')),
-    next: { type: 'null', description: 'there is one page' },
+    next: { type: 'null', description: 'always null, because the list has one page' },
   })
   app.get(
     '/api/v1/rehearsals',
@@ -89,7 +89,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: "The caller's rehearsals that this central remembers, newest first",
+        summary: "List the caller's recent rehearsals on this central, newest first",
         answers: { 200: list },
       }),
     },
@@ -105,7 +105,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'One rehearsal, with its report once it has ended',
+        summary: 'Get a rehearsal, with its report if it has finished',
         params,
         answers: { 200: ref('Rehearsal') },
       }),
@@ -119,7 +119,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Cancel a rehearsal; its report is of the seeds that were played',
+        summary: 'Cancel a rehearsal. The report covers the completed seeds',
         params,
         answers: { 200: ref('Rehearsal') },
       }),
@@ -135,9 +135,11 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
     tag,
-    summary: 'Its progress as it is played (SSE): `progress`, and `ended` with the report',
+    summary: 'Stream the progress of a rehearsal (SSE). The final `ended` event contains the report',
     params,
-    answers: { 200: text('Messages `progress` and at last `ended`, each with a `Rehearsal` as `data`') },
+    answers: {
+      200: text('`progress` messages and a final `ended` message, each with a `Rehearsal` in `data`'),
+    },
     produces: [EVENT_STREAM],
   })
   app.get<ById>('/api/v1/rehearsals/:id/events', { schema, exposeHeadRoute: false }, (request, reply) => {
@@ -153,7 +155,7 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
     const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
     reply.raw.writeHead(200, headers as Record<string, string>)
     streamRehearsal({ raw: reply.raw, rehearsals, id, principal, signal, clock })
-      .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'a progress stream failed'))
+      .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'rehearsal progress stream failed'))
       .finally(leave)
   })
 }

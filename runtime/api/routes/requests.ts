@@ -81,7 +81,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   const create = routeSchema({
     access: 'command',
     tag,
-    summary: 'Ask for a change; with `submit` it goes to its reviewers at once',
+    summary: 'Create a change request. With `submit`, also submit it for review',
     body,
     answers: { 201: ref('Request') },
   })
@@ -110,8 +110,9 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Requests, the newest first: your own, and those of what you may edit or publish',
-    query: pageQuery({ ...atQuery, state: text('only in this state') }),
+    summary:
+      'List your own change requests and those for resources that you may edit or publish, newest first',
+    query: pageQuery({ ...atQuery, state: text('filter by state') }),
     answers: { 200: pageOf('Request') },
   })
   app.get<{ Querystring: PageQuery & { readonly state?: string; readonly at?: number } }>(
@@ -135,7 +136,7 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'One request',
+        summary: 'Get a change request',
         params,
         query: query(atQuery),
         answers,
@@ -150,7 +151,7 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
   const diff = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'What publishing it now would change',
+    summary: 'Show what publishing the change request would change now',
     params,
     answers: { 200: ref('Diff') },
   })
@@ -169,7 +170,7 @@ function editRoute(app: FastifyInstance, { control }: ApiContext): void {
   const edit = routeSchema({
     access: 'command',
     tag,
-    summary: 'Write it anew: approvals of what it was are taken back',
+    summary: 'Replace the content of a change request. This clears its approvals',
     params,
     body,
     answers: { 200: ref('Request') },
@@ -185,14 +186,14 @@ function editRoute(app: FastifyInstance, { control }: ApiContext): void {
 }
 
 const said = nullable(
-  closed({}, { reason, digest: { ...digest, description: 'of the plan that was looked at' } }),
+  closed({}, { reason, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
 )
 
 const STEPS: Readonly<Record<RequestStep, string>> = {
-  submit: 'Ask for reviews; a stale one is compiled anew',
-  approve: 'Agree to its plan: nobody does who wrote a part of it',
-  reject: 'Send it back, with a reason',
-  withdraw: 'Give it up',
+  submit: 'Submit a change request for review. Central recompiles a stale request',
+  approve: 'Approve the plan of a change request. Authors cannot approve it',
+  reject: 'Reject a change request, with a reason',
+  withdraw: 'Withdraw a change request',
 }
 
 function stepRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -226,12 +227,12 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
   const force = {
     ...reason,
     pattern: String.raw`\S`,
-    description: 'why an admin does not wait for approvals',
+    description: "an admin's reason for skipping approvals",
   }
   const schema = routeSchema({
     access: 'filtered-command',
     tag,
-    summary: 'Publish what is approved: a job like any other',
+    summary: 'Publish an approved change request as a job',
     params,
     body: nullable(closed({}, { reason, breakGlass: force })),
     answers: { 200: ref('Request') },
@@ -254,18 +255,21 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
       kind: text(),
       teams: array(text()),
       roles: array(object({ path: text(), role: text() })),
-      elsewhere: text('the role that a key like theirs has at paths in no Namespace, or none'),
+      elsewhere: text("the caller's role at paths outside any Namespace, or none"),
     },
     {
-      unless: text('why they may not change what `about` names'),
-      strictAccess: { ...boolean, description: 'paths in no Namespace are for operators only' },
-      warning: text('what they should know of their rights'),
+      unless: text('why the caller may not change the resource in `about`'),
+      strictAccess: {
+        ...boolean,
+        description: 'true if only operators may access paths outside any Namespace',
+      },
+      warning: text("a warning about the caller's permissions"),
     },
   )
   const schema = routeSchema({
     access: 'filtered-command',
     tag: 'keys',
-    summary: 'Who this key speaks for, and what keeps them from something',
+    summary: "Get the caller's identity and permissions",
     query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
     answers: { 200: who },
   })
@@ -284,7 +288,7 @@ function contentOf({ title, changes = [], documents = [] }: Body): RequestConten
   const texts = typeof documents === 'string' ? [documents] : documents.map(one => JSON.stringify(one))
   if (changes.length + texts.length === 0) throw invalid('expected `changes` or `documents`')
   const twice = changes.find(({ path }, index) => changes.findIndex(one => one.path === path) !== index)
-  if (twice !== undefined) throw invalid(`${twice.path} is there twice: give one change for each path`)
+  if (twice !== undefined) throw invalid(`duplicate path ${twice.path}: specify one change per path`)
   return {
     ...(title === undefined ? {} : { title }),
     changes: changes.map(({ path, set = {}, remove = [], ...more }) => ({ path, set, remove, ...more })),
@@ -313,7 +317,7 @@ async function lookedAt(
   if (reader.isKept(requestAddress(id)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
-      `request ${id} is for those who may edit what it changes, or publish a part of it`,
+      `permission denied: to view request ${id}, you must be able to edit its resources or publish one of them`,
     )
   return shownRequest(reader, found)
 }
@@ -322,7 +326,7 @@ async function lookedAt(
 function keptAsDraft(thrown: unknown, id: string): unknown {
   if (!isKonorError(thrown)) return thrown
   const { code, message, details, errors } = thrown
-  const told = `${message}; it is kept as a draft: konor request show ${id}`
+  const told = `${message}. The request was saved as a draft: konor request show ${id}`
   return new KonorError(code, told, { details, errors, cause: thrown })
 }
 

@@ -12,8 +12,8 @@ const tag = 'seal'
 const key = object({
   id: text(),
   createdAt: time,
-  isNewest: { ...boolean, description: 'new values are sealed with it' },
-  values: { ...integer, description: 'values in use that it sealed' },
+  isNewest: { ...boolean, description: 'true if central seals new values with this key' },
+  values: { ...integer, description: 'the number of values in use that are sealed with this key' },
 })
 
 /** The keys of sealed values. */
@@ -22,8 +22,11 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
   const status = object({
     keys: array(key),
-    lost: { ...integer, description: 'values in use that no key here opens' },
-    behind: { ...integer, description: 'ConfigSets and Namespaces that a renewal would seal anew' },
+    lost: { ...integer, description: 'the number of values in use that no available key can decrypt' },
+    behind: {
+      ...integer,
+      description: 'the number of ConfigSets and Namespaces that a renewal would re-encrypt',
+    },
   })
   app.get(
     '/api/v1/seal',
@@ -31,12 +34,12 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'filtered',
         tag,
-        summary: 'The keys that seal values',
+        summary: 'List the keys for sealed values',
         answers: { 200: status },
       }),
     },
     async request => {
-      demandClusterWide(readerOf(context, request), 'the keys that seal values')
+      demandClusterWide(readerOf(context, request), 'the keys for sealed values')
       return control.sealStatus()
     },
   )
@@ -48,7 +51,7 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'A new key, which seals values from then on',
+        summary: 'Create a key, and use it to seal new values',
         answers: { 201: key },
       }),
     },
@@ -61,7 +64,8 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Take a key away that no value in use needs: what it sealed in the history is lost',
+        summary:
+          'Delete a key that no value in use needs. Historical values that it sealed become unreadable',
         params: { id: text() },
         answers: { 204: null },
       }),
@@ -78,13 +82,17 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
 function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
   const requests = {
     ...array(text()),
-    description: 'without a job: open requests with values under an older key, which no renewal changes',
+    description:
+      'open change requests with values under an older key, which a renewal skips. Returned only if no job was started',
   }
   const renewal = object(
     {
       job: nullable(ref('Job')),
       skipped: array(object({ path: text(), reason: text() })),
-      left: { ...integer, description: 'ConfigSets and Namespaces that wait for the next renewal' },
+      left: {
+        ...integer,
+        description: 'the number of ConfigSets and Namespaces that remain for the next renewal',
+      },
     },
     { requests },
   )
@@ -94,7 +102,8 @@ function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
       schema: routeSchema({
         access: 'command',
         tag,
-        summary: 'Seal with the newest key what older ones sealed, and what its schema wants sealed',
+        summary:
+          'Re-encrypt sealed values with the newest key, and seal the values that their schemas require',
         answers: { 202: renewal },
       }),
     },

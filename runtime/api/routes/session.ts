@@ -26,7 +26,7 @@ interface SignInBody {
 }
 
 const tag = 'session'
-const environment = object({ label: text() }, { colour: text('a colour as CSS has it') })
+const environment = object({ label: text() }, { colour: text('a CSS color') })
 const answers = { 200: sessionSchema() }
 
 const signInBody = {
@@ -34,9 +34,9 @@ const signInBody = {
     {},
     {
       apiKey: text(),
-      code: text('of the link that `konor ui` prints'),
+      code: text('the code from the link that `konor ui` prints'),
       returned: {
-        ...text('the query that the identity provider sent the browser back with'),
+        ...text("the query string of the identity provider's redirect"),
         maxLength: RETURNED_LENGTH_MAX,
       },
     },
@@ -53,7 +53,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   const signInSchema = routeSchema({
     access: 'public',
     tag,
-    summary: 'Sign a browser in: sets a cookie',
+    summary: 'Sign in a browser and set a session cookie',
     body: signInBody,
     answers,
   })
@@ -66,22 +66,26 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
       const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
       const principal = holder && control.principalOf(holder)
       if (holder === undefined || principal === undefined) {
-        const old = 'this sign-in link was used already or is too old: `konor ui` makes another'
-        return app.deny(request, reply, apiKey === undefined ? old : 'this API key is not valid here')
+        const old = 'the sign-in link has expired or was already used: run `konor ui` for a new one'
+        return app.deny(request, reply, apiKey === undefined ? old : 'the API key is invalid')
       }
       return beginSession(context, request, reply, holder, principal)
     },
   )
   providerRoutes(app, context)
 
-  const whoSchema = routeSchema({ access: 'authenticated', tag, summary: 'Who is signed in', answers })
+  const whoSchema = routeSchema({ access: 'authenticated', tag, summary: 'Get the current session', answers })
   app.get(
     '/api/v1/session',
     { config: { needsNoJournal: true }, schema: whoSchema },
     async (request, reply) => {
       const { principal, session } = request
       if (principal !== undefined && session !== undefined) return sessionView(context, principal, session)
-      return app.deny(request, reply, 'this is no session: POST a key or a code here to begin one')
+      return app.deny(
+        request,
+        reply,
+        'no session: POST an API key or a sign-in code to this route to start one',
+      )
     },
   )
 
@@ -100,7 +104,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   const codeSchema = routeSchema({
     access: 'authenticated',
     tag,
-    summary: 'A code that signs one browser in for who asks, once, within ten minutes',
+    summary: 'Create a single-use browser sign-in code for the caller, valid for 10 minutes',
     answers: { 201: object({ code: text(), expiresAt: time }) },
   })
   app.post(
@@ -108,7 +112,8 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     { config: { needsNoJournal: true }, schema: codeSchema },
     async (request: FastifyRequest, reply) => {
       const { holder, principal } = request
-      if (holder === undefined || principal === undefined) return app.deny(request, reply, 'send an API key')
+      if (holder === undefined || principal === undefined)
+        return app.deny(request, reply, 'an API key is required')
       const { code, expiresInMs } = codes.create({ ...holder, locks: principal.locks ?? 0 })
       const expiresAt = new Date(clock.wallMs() + expiresInMs).toISOString()
       return reply.status(201).send({ code, expiresAt })
@@ -121,16 +126,18 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
   const terminal = object(
     {
       issuer: text(),
-      clientId: text('of the public client that `konor login` signs in as'),
+      clientId: text('the ID of the public OIDC client that `konor login` uses'),
       scopes: array(text()),
     },
-    { clientSecret: text('of that client, where the provider requires one; it is not confidential') },
+    { clientSecret: text('the secret of that client, if the provider requires one. It is not confidential') },
   )
   const askSchema = routeSchema({
     access: 'public',
     tag,
-    summary: 'Where people can sign in besides here',
-    answers: { 200: object({}, { provider: object({ name: text('its host') }, { terminal }) }) },
+    summary: 'Get the SSO identity provider, if one is configured',
+    answers: {
+      200: object({}, { provider: object({ name: text('the host name of the provider') }, { terminal }) }),
+    },
   })
   app.get('/api/v1/sign-in', { schema: askSchema }, async () =>
     identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
@@ -139,8 +146,11 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
   const goSchema = routeSchema({
     access: 'public',
     tag,
-    summary: 'The address at which a browser signs in; what it comes back with is for POST /api/v1/session',
-    body: closed({ returnTo: { ...text('the page /sign-in, as the browser reaches it'), maxLength: 2_048 } }),
+    summary:
+      "Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session",
+    body: closed({
+      returnTo: { ...text('the URL of the /sign-in page, as seen by the browser'), maxLength: 2_048 },
+    }),
     answers: { 200: object({ url: text() }) },
   })
   app.post<{ Body: { readonly returnTo: string } }>(
@@ -171,18 +181,14 @@ async function comeBack(
   if (options.identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
   const memory = sessions.signIns.in(request.headers.cookie)
   if (memory === undefined)
-    return app.deny(
-      request,
-      reply,
-      'this browser did not begin to sign in here, or took too long: begin again',
-    )
+    return app.deny(request, reply, 'the sign-in expired or was not started in this browser: sign in again')
   const vouched = await vouchedFor(app, request, reply, options.identity.finish(returned, memory))
   const principal = await control.meet(vouched)
   if (principal === undefined) throw inNoTeam(vouched)
   return beginSession(context, request, reply, { person: restOf(principal.principal as Address) }, principal)
 }
 
-const NO_PROVIDER = 'this central has no identity provider: it was started without --oidc-issuer'
+const NO_PROVIDER = 'SSO is not configured: central was started without --oidc-issuer'
 
 function beginSession(
   context: ApiContext,
@@ -211,10 +217,11 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   const giveSchema = routeSchema({
     access: 'authenticated',
     tag,
-    summary: 'What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is',
+    summary:
+      'Create a failover ticket that continues this session on another central, and list those centrals',
     answers: {
       201: object({
-        ticket: text('good once, for three minutes, at any central of the cluster'),
+        ticket: text('a single-use ticket, valid for 3 minutes on any central of the cluster'),
         centrals: array(ref('Central')),
       }),
     },
@@ -224,8 +231,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     { config: { answeredBy: 'each' }, schema: giveSchema },
     async (request, reply) => {
       const { session, host } = request
-      if (session === undefined)
-        return app.deny(request, reply, 'tickets are for browsers that are signed in')
+      if (session === undefined) return app.deny(request, reply, 'tickets require a browser session')
       return reply
         .status(201)
         .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
@@ -235,10 +241,12 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   const takeSchema = routeSchema({
     access: 'public',
     tag,
-    summary: 'Go on with a session that was begun at another central: sets the same cookie here',
+    summary: 'Redeem a failover ticket and set the same session cookie on this central',
     body: closed({ ticket: { ...text(), maxLength: TICKET_LENGTH_MAX } }),
     answers: {
-      200: sessionSchema({ from: text('how the browser called the central that gave the ticket') }),
+      200: sessionSchema({
+        from: text('the address that the browser used for the central that issued the ticket'),
+      }),
     },
   })
   app.post<{ Body: { readonly ticket: string } }>(
@@ -248,14 +256,19 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
       const ticket = sessions.tickets.open(request.body.ticket)
       const principal = ticket && control.principalOf(ticket.session.holder)
       if (ticket === undefined || principal === undefined)
-        return app.deny(request, reply, 'this ticket was used already, or is too old: sign in')
+        return app.deny(request, reply, 'the ticket has expired or was already used: sign in again')
       // Where the disk is full it is spent until this central starts again.
       await sessions.tickets
         .spend(ticket)
-        .catch((cause: unknown) => logger.warn({ err: cause }, 'a used ticket is remembered in memory alone'))
+        .catch((cause: unknown) =>
+          logger.warn({ err: cause }, 'could not persist a redeemed ticket; tracking it in memory only'),
+        )
       const { session, from } = ticket
       setSessionCookie(sessions, session, request, reply)
-      logger.info({ by: principal.principal, from, traceId: request.traceId }, 'came from another central')
+      logger.info(
+        { by: principal.principal, from, traceId: request.traceId },
+        'resumed a session from another central',
+      )
       return { ...sessionView(context, principal, session), from }
     },
   )
@@ -263,17 +276,17 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
 
 /** What a browser is told of its session. */
 const LOOKING =
-  'This central only looks, and takes no change. Nodes and rollouts are as its data last knew them, not as they are now.'
+  'Central is in read-only recovery mode. Nodes and rollouts show their last recorded state, which may be out of date.'
 
 function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
   return object(
     {
-      name: text('of the API key, or of the person'),
+      name: text('the name of the API key or user'),
       role: oneOf('admin', 'viewer'),
-      csrf: text('what `X-Konor-CSRF` says in each write of this session'),
+      csrf: text('the value to send in `X-Konor-CSRF` with every write in this session'),
       ...more,
     },
-    { environment, warning: text('what they should know of their rights, or of this central') },
+    { environment, warning: text("a warning about the caller's permissions or about this central") },
   )
 }
 

@@ -36,7 +36,7 @@ export function maySeeSource(reader: Reader, { name, status }: SourceView): bool
 
 function shown(context: ApiContext, request: FastifyRequest, source: SourceView): SourceView {
   if (maySeeSource(readerOf(context, request), source)) return source
-  throw kept(`all documents of the source ${source.name}`)
+  throw kept(`all resources of source ${source.name}`)
 }
 
 export async function syncSource(context: ApiContext, request: FastifyRequest, name: string, prune: boolean) {
@@ -50,7 +50,8 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'Sources, and what was last read from them; for callers who may see all of it',
+    summary:
+      'List sources with their sync status. Includes only sources whose resources the caller can all view',
     query: pageQuery(),
     answers: { 200: pageOf('Source') },
   })
@@ -62,14 +63,14 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const one = routeSchema({
     access: 'filtered',
     tag,
-    summary: 'One source',
+    summary: 'Get a source',
     params,
     answers: { 200: ref('Source') },
   })
   app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
     shown(context, request, control.source(request.params.name)),
   )
-  const summary = 'Stop following a source; its documents stay, and can be edited by hand'
+  const summary = 'Delete a source. Its resources remain and can be edited manually'
   const remove = routeSchema({
     access: 'command',
     tag,
@@ -86,9 +87,10 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const sync = routeSchema({
     access: 'filtered-command',
     tag,
-    summary: 'Look at a source now, and wait; `source.status.state` says whether all was taken',
+    summary:
+      'Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete',
     query: query({
-      prune: { ...boolean, description: 'also remove when most of the source is gone at once' },
+      prune: { ...boolean, description: 'prune resources even if most of the source was removed at once' },
     }),
     params,
     answers: { 200: ref('Sync') },
@@ -109,7 +111,7 @@ export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): voi
     access: 'public',
     tag,
     summary:
-      'A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it',
+      'Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature',
     answers: { 200: answer },
   })
   app.post<{ Body: Buffer | undefined }>(
@@ -124,7 +126,7 @@ export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): voi
       return app.deny(
         request,
         reply,
-        'this webhook is not signed with the secret in the webhookSecretFile of any source',
+        'the webhook signature does not match the webhookSecretFile of any source',
       )
     },
   )

@@ -10,13 +10,13 @@ import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
 
 const STEERING: Readonly<Record<UpgradeAction, string>> = {
-  start: "Bring the offer's newest version to its deployments, in waves",
-  pause: 'Place no further order; those that are placed go on',
-  resume: 'Go on with a paused upgrade',
-  promote: 'Begin the next wave, or go on without the orders that wait; no plan passes a gate by it',
-  abort: 'Give the upgrade up: what it has moved goes back, each through its gate',
-  retry: 'Upgrade again those that are still behind',
-  undo: 'Take this version back from all that upgrades brought it to, each through its gate',
+  start: "Upgrade an offer's deployments to its latest version, in waves",
+  pause: 'Pause the upgrade. Operations that have started continue',
+  resume: 'Resume a paused upgrade',
+  promote: 'Start the next wave, or continue without the blocked deployments. This does not approve any plan',
+  abort: 'Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply',
+  retry: 'Retry the upgrade for the deployments that are still outdated',
+  undo: 'Roll back every deployment that was upgraded to this version. The usual plan approvals apply',
 }
 
 interface ByName {
@@ -24,10 +24,16 @@ interface ByName {
 }
 
 const seen = {
-  number: { ...integer, description: 'of the upgrade that was looked at: refused when it is another by now' },
-  wave: { ...integer, description: 'the wave that was looked at: refused when it is another by now' },
+  number: {
+    ...integer,
+    description: 'the expected upgrade number. Central rejects the request if the current number differs',
+  },
+  wave: {
+    ...integer,
+    description: 'the expected wave. Central rejects the request if the current wave differs',
+  },
 }
-const policy = { ...nameSchema, description: 'default: that of the offer, or of the upgrade before' }
+const policy = { ...nameSchema, description: 'default: the policy of the offer, or of the previous upgrade' }
 
 export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
@@ -40,7 +46,7 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
     const isOwner = control.hindrance(callerOf(request).principal, upgradeAddress(name)) === undefined
     return reads.upgrade(name, { isOwner, shows: path => reader.may('viewer', path) })
   }
-  const summary = "The upgrade of an offer's deployments: its waves, and who is behind"
+  const summary = 'Get the upgrade of an offer, with its waves and outdated deployments'
   app.get<ByName>(
     `${url}/rollout`,
     { schema: routeSchema({ access: 'filtered', ...common, summary, query: query(atQuery) }) },

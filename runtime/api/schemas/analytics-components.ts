@@ -19,10 +19,13 @@ const range = object({ mean: number, max: number }, { min: number })
 
 const required = {
   name: text(),
-  state: { ...oneOf('healthy', 'degraded', 'unknown'), description: 'healthy needs proof' },
-  reasons: array(text('why it is not healthy')),
+  state: {
+    ...oneOf('healthy', 'degraded', 'unknown'),
+    description: 'a node is `healthy` only if recent measurements confirm it',
+  },
+  reasons: array(text('a reason why the node is not healthy')),
   liveness,
-  version: text('of the agent'),
+  version: text('the agent version'),
   platform: object({ kind: oneOf('cloud', 'on-premises', 'unknown'), provider: text(), container: text() }),
 }
 
@@ -30,7 +33,7 @@ const measured = {
   ...renamed('heardAt', 'lastSeenAt', time),
   ...renamed('heardByGossipAt', 'lastSeenByGossipAt', time),
   ...renamed('heardByLinkAt', 'lastSeenByLinkAt', time),
-  roundTripMs: { ...number, description: 'median to its peers, as the node measured it' },
+  roundTripMs: { ...number, description: 'the median round-trip time to peers, measured by the node' },
   centralRoundTripMs: number,
   loss: ratio,
   loopLagP99Ms: number,

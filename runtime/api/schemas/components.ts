@@ -25,7 +25,7 @@ const index = text('TIMELINE-SEQ')
 /** Where a change of single keys begins. */
 export const startVersion: Schema = {
   ...integer,
-  description: 'the version that the change starts from, where groups run different ones',
+  description: 'the base version for the change, if groups run different versions',
 }
 const codedError = object({ code: text(), message: text() })
 const entryDiff = object(
@@ -33,10 +33,10 @@ const entryDiff = object(
   {
     before: anyValue,
     after: anyValue,
-    from: text('the path whose value is effective after the change'),
+    from: text('the ConfigSet that provides the effective value after the change'),
     resealed: {
       ...boolean,
-      description: 'in the history of a path, of a sealed value: whether it stayed, and only its seal is new',
+      description: "in a ConfigSet's history, true if a sealed value was only re-encrypted",
     },
   },
 )
@@ -61,7 +61,7 @@ const groupOutcome = object(
   {
     undone: {
       ...integer,
-      description: 'the revision that went back, where `revision` is the one that came in its place',
+      description: 'the revision that was rolled back. `revision` is then its replacement',
     },
     reason: text(),
   },
@@ -69,12 +69,15 @@ const groupOutcome = object(
 
 /** What becomes of values in an edit of keys. */
 export const sealing = {
-  seal: { ...array(text()), description: 'keys to seal, set here or there already; they stay sealed' },
-  unseal: { ...array(text()), description: 'keys of `set` to have in plain, though they were sealed' },
+  seal: {
+    ...array(text()),
+    description: 'new or existing keys to seal. They remain sealed in later changes',
+  },
+  unseal: { ...array(text()), description: 'sealed keys in `set` to store as plaintext' },
 }
 
 /** In answers to writes. */
-const warnings = array(text('what is valid, and likely a mistake'))
+const warnings = array(text('a warning about input that is valid but probably a mistake'))
 
 const job = object(
   {
@@ -84,7 +87,7 @@ const job = object(
     plan: object({ digest: nullable(digest), steps: array(step) }),
     groups: array(groupOutcome),
     createdAt: time,
-    by: text('who asked: `key/ID` or `system`'),
+    by: text('the caller: `key/ID` or `system`'),
     index,
   },
   {
@@ -92,7 +95,7 @@ const job = object(
     deployments: array(deploymentOutcome),
     needsPerson: {
       ...boolean,
-      description: 'it goes on only when somebody resumes or promotes it, or thaws the cluster',
+      description: 'true if the job continues only after a resume, a promote or a thaw',
     },
     blockedBy: object(
       { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
@@ -101,9 +104,9 @@ const job = object(
     summary: text(
       'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
     ),
-    supersededBy: text('a job'),
+    supersededBy: text('the ID of the job that replaced this one'),
     finishedAt: time,
-    message: text('why it was asked for'),
+    message: text('the change message'),
     traceId: text('W3C trace id'),
     warnings,
   },
@@ -150,13 +153,17 @@ const node = object(
     processes: array(object({ group: text(), ...processFields }, optionalProcessFields)),
   },
   {
-    ephemeral: { ...boolean, description: 'it is forgotten when it ends' },
-    bound: { ...nodeLabels, description: 'those of `labels` that tokens bound: groups select by them' },
-    refusedName: text('the `--name` of its agent, where that is another than the node joined with'),
-    version: text('of its agent'),
+    ephemeral: { ...boolean, description: 'true if central removes the node after it stops' },
+    bound: {
+      ...nodeLabels,
+      description: 'the token labels among `labels`. Group selectors match only these',
+    },
+    refusedName: text("the agent's `--name`, if it differs from the name that the node joined with"),
+    version: text('the agent version'),
     versionSkew: {
       ...oneOf('behind', 'ahead', 'differs'),
-      description: 'to the version of this central, if it is another; builds of one release only differ',
+      description:
+        "how the agent version compares to central's, omitted if equal. Two builds of one release are `differs`",
     },
   },
 )
@@ -167,17 +174,17 @@ const role = oneOf('leading', 'following', 'looking')
 
 const gossip = object({
   preset: oneOf('lan', 'safe', 'fast', 'wan'),
-  address: text('IP:PORT of central'),
-  member: text('the id of central as a member'),
+  address: text("central's gossip address, as IP:PORT"),
+  member: text("central's gossip member ID"),
   localHealth: integer,
   detectionBoundMs: integer,
   keys: object(
     {
       generation: integer,
       phase: oneOf('settled', 'installing', 'using', 'removing'),
-      primary: text('the id of a key'),
+      primary: text('the ID of the primary key'),
       ids: array(text()),
-      waitingFor: array(text('a node')),
+      waitingFor: array(text('a node name')),
       waitingForCount: integer,
       owed: boolean,
     },
@@ -204,23 +211,28 @@ const token = object(
     by: text(),
   },
   {
-    group: text('that it adds'),
-    reason: text('why it is invalid: its group was deleted, or its creator lost the right to create it'),
+    group: text('the group that the token joins'),
+    reason: text(
+      'why the token is invalid: its group was deleted, or its creator lost the permission to create it',
+    ),
     binds: nodeLabels,
-    nodes: array(text('one of the last nodes that joined with it, the newest first')),
-    ephemeral: { ...boolean, description: 'its nodes are forgotten when they end, and give their use back' },
+    nodes: array(text('a node that recently joined with the token, newest first')),
+    ephemeral: {
+      ...boolean,
+      description: "true if central removes the token's nodes after they stop, which frees their uses",
+    },
   },
 )
 
 const apiKey = object(
   {
-    id: text('its name: the audit has it as `key/ID`'),
+    id: text('the key name, shown as `key/ID` in the audit log'),
     state: oneOf('active', 'revoked', 'expired'),
     readOnly: boolean,
     teams: array(text()),
     by: text(),
   },
-  { person: text('whose it is'), createdAt: time, expiresAt: time },
+  { person: text('the user who owns the key'), createdAt: time, expiresAt: time },
 )
 
 const request = object(
@@ -246,13 +258,18 @@ const request = object(
   },
   {
     affects: array(
-      text('a Namespace that has to approve it, because of what it owns or what its groups run'),
+      text(
+        "a Namespace that must approve the request, because it affects the Namespace's resources or groups",
+      ),
     ),
-    documents: text('manifests; a list leaves out those over 1 MiB'),
+    documents: text('the manifests. List responses omit manifests over 1 MiB'),
     reason: text(),
     job: text(),
     warnings,
-    unless: { ...mapOf(text()), description: 'steps that you may not take, each with the reason' },
+    unless: {
+      ...mapOf(text()),
+      description: 'the actions that the caller may not perform, each with the reason',
+    },
   },
 )
 
@@ -267,14 +284,14 @@ const audit = object(
     outcome: oneOf('accepted', 'refused'),
     detail: mapOf(anyValue),
   },
-  { code: text(), traceId: text(), ip: text('from where somebody asked'), message: text('why they asked') },
+  { code: text(), traceId: text(), ip: text("the caller's IP address"), message: text('the change message') },
 )
 
 const actor = {
   address: text('KIND/NAME'),
   kind: text(),
-  state: text('as people read it: `rolling.paused`'),
-  machine: text('the chart and version it was born with'),
+  state: text('the state in dotted form, such as `rolling.paused`'),
+  machine: text('the statechart and version that the actor was created with'),
   ended: boolean,
   changedSeq: integer,
 }
@@ -301,7 +318,7 @@ const rehearsal = object(
     wanted: integer,
     runs: integer,
     ends: mapOf(integer),
-    notes: array(text('what of the cluster is not as the rehearsal takes it to be')),
+    notes: array(text("a difference between the real cluster and the rehearsal's model")),
   },
   { finishedAt: time, report: anyValue, error: object({ code: text(), message: text() }) },
 )
@@ -317,9 +334,9 @@ const common: Readonly<Record<string, Schema>> = {
       liveness,
       name: text(),
       state: oneOf(...APP_STATES),
-      wanted: nullable(text('the commit that the repository has')),
-      applied: nullable(text('the commit that runs')),
-      reason: text('why it is not as the repository says; otherwise empty'),
+      wanted: nullable(text('the commit in the repository')),
+      applied: nullable(text('the running commit')),
+      reason: text('why the application differs from the repository, or empty'),
       services: array(object({ name: text(), health: text() })),
       heardAt,
     },
@@ -330,11 +347,11 @@ const common: Readonly<Record<string, Schema>> = {
       name: text(),
       role,
       epoch: integer,
-      url: text('where REST is'),
+      url: text('the URL of the REST API'),
       behind: integer,
       since: time,
     },
-    { unable: text('why it would not take the lead now') },
+    { unable: text('why this central cannot become the leader now') },
   ),
   Diff: object(
     {
@@ -347,9 +364,9 @@ const common: Readonly<Record<string, Schema>> = {
       deployments: array(enginePreview),
       nodes: {
         ...array(object({ group: text(), joining: array(text()), leaving: array(text()) })),
-        description: 'nodes that come to a group, or lose it, because its selector changes',
+        description: 'the nodes that join or leave a group because its selector changes',
       },
-      hidden: array(text('a group that is left out, since it layers paths that are kept from you')),
+      hidden: array(text('a group that is omitted because the caller cannot view some of its ConfigSets')),
       warnings,
     },
   ),
@@ -358,7 +375,7 @@ const common: Readonly<Record<string, Schema>> = {
     revision: nullable(integer),
     digest: nullable(digest),
     entries: mapOf(anyValue),
-    from: mapOf(text('the path whose value won')),
+    from: mapOf(text('the ConfigSet that provides the effective value')),
   }),
   EntryDiff: entryDiff,
   Event: object({
@@ -385,7 +402,7 @@ const common: Readonly<Record<string, Schema>> = {
   Rehearsal: rehearsal,
   Request: request,
   Reset: object({
-    id: text('TIMELINE-SEQ.K: where the events go on'),
+    id: text('the position where the stream continues, as TIMELINE-SEQ.K'),
     groups: array(ref('Group')),
     nodes: array(ref('Node')),
   }),
@@ -401,5 +418,5 @@ export function componentsOf(kinds: readonly Kind[]): Readonly<Record<string, Sc
 
 /** A page of a list: `{ items, next }`. */
 export function pageOf(component: string): Schema {
-  return object({ items: array(ref(component)), next: nullable(text('cursor of the next page')) })
+  return object({ items: array(ref(component)), next: nullable(text('the cursor for the next page')) })
 }

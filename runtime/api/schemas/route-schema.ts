@@ -22,12 +22,12 @@ export function routeSchema(route: Route): Record<string, unknown> {
   const produces = route.produces ?? [JSON_TYPE]
   const response: Record<string, unknown> = {
     default: {
-      description: 'A problem (RFC 9457)',
+      description: 'An error (RFC 9457 problem details)',
       content: { [PROBLEM_MEDIA_TYPE]: { schema: ref('Problem') } },
     },
   }
   for (const [status, schema] of Object.entries(route.answers)) {
-    const description = DESCRIPTIONS[status] ?? 'The answer'
+    const description = DESCRIPTIONS[status] ?? 'OK'
     response[status] =
       schema === null
         ? { description, type: 'null' }
@@ -48,10 +48,10 @@ export function routeSchema(route: Route): Record<string, unknown> {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   200: 'Done',
   201: 'Created',
-  202: 'Accepted and durable; `Location` is the job',
-  204: 'Done, nothing to say',
+  202: 'Accepted and stored durably. `Location` is the URL of the job',
+  204: 'No content',
   304: 'Not modified',
-  422: 'The job ended without success',
+  422: 'The job did not succeed',
   503: 'Not ready',
 }
 
@@ -67,14 +67,14 @@ const consistency: Readonly<Record<string, Schema>> = {
   index: {
     type: 'string',
     pattern: '^[0-9]{1,15}-[0-9]{1,15}$',
-    description: 'wait until this replica has folded this TIMELINE-SEQ',
+    description: 'wait until this central has applied the journal up to this TIMELINE-SEQ',
   },
-  fresh: { type: 'boolean', description: 'read behind a fenced barrier: linearizable' },
+  fresh: { type: 'boolean', description: 'perform a linearizable read' },
 }
 
 const paging: Readonly<Record<string, Schema>> = {
   limit: { type: 'integer', minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
-  cursor: { type: 'string', minLength: 1, description: '`next` of the page before' },
+  cursor: { type: 'string', minLength: 1, description: 'the `next` value of the previous page' },
 }
 
 /** The query of a route: what every route knows, and `own`. Unknown parameters are refused. */
@@ -87,7 +87,7 @@ export const forceQuery: Readonly<Record<string, Schema>> = {
   force: {
     type: 'boolean',
     description:
-      'also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there',
+      'delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources',
   },
 }
 

@@ -87,7 +87,7 @@ export class AppsBoard {
     if (found !== undefined) return found
     throw new KonorError(
       'KONOR_APPS_UNKNOWN',
-      `node ${node} has told of no application ${name}: konor get apps`,
+      `application ${name} not found on node ${node}: list applications with konor get apps`,
     )
   }
 
@@ -100,11 +100,18 @@ export class AppsBoard {
     })
     try {
       if (!tell(node, { t: 'steer', n, ...asked }))
-        throw new KonorError('KONOR_APPS_SERVER_AWAY', `${node} has no link to central now: nothing was done`)
+        throw new KonorError(
+          'KONOR_APPS_SERVER_AWAY',
+          `node ${node} is not connected to central: nothing was changed`,
+        )
       const steered = await answer
       if (steered === undefined)
-        throw new KonorError('KONOR_APPS_SERVER_AWAY', `${node} did not answer: konor get apps tells more`)
-      if (steered.code !== undefined) throw errorOf(steered.code, steered.message ?? 'the server refused')
+        throw new KonorError(
+          'KONOR_APPS_SERVER_AWAY',
+          `node ${node} did not respond: check the result with konor get apps`,
+        )
+      if (steered.code !== undefined)
+        throw errorOf(steered.code, steered.message ?? 'the server rejected the request')
     } finally {
       this.#waiting.get(n)?.cancel()
       this.#waiting.delete(n)

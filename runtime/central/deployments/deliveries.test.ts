@@ -22,11 +22,14 @@ test('an offer cannot deliver out of its folder, from the runner, or to no sourc
   }
   for (const path of ['../{name}', '/{name}', '.github/{name}', 'a/../{name}', 'staging'])
     t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, path } })), /deliver\/path/)
-  t.regex(await refusal(TEAM + offer({ kubernetes: '/etc/kubernetes' })), /none of the runner's files/)
-  t.regex(await refusal(TEAM.replace('"target"', '"tokenFile":"/t","target"')), /is not for a target/)
-  t.regex(await refusal(offer({}) + web()), /the source team, which is not declared/)
+  t.regex(
+    await refusal(TEAM + offer({ kubernetes: '/etc/kubernetes' })),
+    /does not commit files from the runner/,
+  )
+  t.regex(await refusal(TEAM.replace('"target"', '"tokenFile":"/t","target"')), /is not allowed for a target/)
+  t.regex(await refusal(offer({}) + web()), /source team, which does not exist/)
   const argocd = { destination: 'https://ana:hunter2@prod.example' }
-  t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, argocd } })), /^(?!.*hunter2).*without user/)
+  t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, argocd } })), /^(?!.*hunter2).*without a user/)
 })
 
 test('a source that is followed takes deliveries too, and its token stays on central', async t => {
@@ -54,7 +57,7 @@ test('a runner from before deliver gets no such task, and a sealed output fails 
   const { apply, tasks, condition } = await playedPlatform(t, undefined, ['script', 'kubernetes'])
   await apply(TEAM + offer({}) + web())
   t.deepEqual(tasks, [])
-  t.regex(condition('/web')?.waitsFor ?? '', /of a release that has deliver/)
+  t.regex(condition('/web')?.waitsFor ?? '', /and support for deliver/)
   await apply(thing('/db', { password: 'hunter2' }) + web({ url: output('/db#password') }))
   t.regex(condition('/web')?.waitsFor ?? '', /\/db#password is sealed, and web would commit it to Git/)
 })

@@ -12,19 +12,22 @@ export const UNLOOKED_GRACE_MS = 60 * 60_000
 
 const drifted: Condition = {
   kind: 'drifted-deployment',
-  whyOver: 'it is as ordered again, or a later order has failed or deleted it',
-  look: inTrouble('drifted', 'is not as it was ordered'),
+  whyOver: 'the drift was repaired, or a later operation failed or deleted the deployment',
+  look: inTrouble('drifted', 'has drifted from its desired state'),
 }
 
 const conflicting: Condition = {
   kind: 'conflicting-deployment',
-  whyOver: 'a later order has gone through, failed for another reason, or deleted it',
-  look: inTrouble('conflict', 'is not delivered, since somebody else has changed its files in Git'),
+  whyOver: 'a later operation succeeded, failed for another reason, or deleted the deployment',
+  look: inTrouble(
+    'conflict',
+    'cannot be delivered, because its files in Git were changed outside Konorkestra',
+  ),
 }
 
 const undone: Condition = {
   kind: 'undone-upgrade',
-  whyOver: 'the offer has another version, or the upgrade is tried again',
+  whyOver: 'the offer has a new version, or the upgrade was retried',
   look: view =>
     view.list('offer').flatMap(record => {
       const { name, head } = contextOf(record)
@@ -33,7 +36,7 @@ const undone: Condition = {
       const { version } = contextOf(upgrade).to
       // An owner that takes a sound version back needs no alert about it.
       if (!isIn(upgrade, 'stranded') && !standingsOf(view, name, version, upgrade).some(hasFailed)) return []
-      const summary = `the upgrade of ${name} to version ${version} did not hold: \`konor rollout status offer/${name}\` says why, and what has gone back`
+      const summary = `the upgrade of ${name} to version ${version} failed: run \`konor rollout status offer/${name}\` to see the cause and what was rolled back`
       return [{ subject: addressNamed('offer', name), summary }]
     }),
 }
@@ -43,7 +46,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
   // One for each offer: a runner that is gone, or a key that has expired, concerns all of its deployments.
   const unlooked: Condition = {
     kind: 'unlooked-deployments',
-    whyOver: 'its deployments are looked at again, or no look is planned any more',
+    whyOver: 'drift checks are working again, or none is scheduled',
     look(view) {
       const offers = view.list('stack').flatMap(record => {
         const stack = contextOf(record)
@@ -52,7 +55,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
       })
       return [...new Set(offers)].map(offer => ({
         subject: addressNamed('offer', offer),
-        summary: `looks for drift at deployments of ${offer} have failed for an hour: \`konor get deployments --uses ${offer} --search unlooked\` lists them`,
+        summary: `drift checks for deployments of ${offer} have been failing for an hour: list them with \`konor get deployments --uses ${offer} --search drift-check-failing\``,
       }))
     },
   }
@@ -64,7 +67,7 @@ function inTrouble(is: 'drifted' | 'conflict', words: string): Condition['look']
     view.list('stack').flatMap(record => {
       const { path, trouble } = contextOf(record)
       if (trouble?.is !== is) return []
-      const summary = `${path} ${words}: \`konor describe deployment ${path}\` shows what differs`
+      const summary = `${path} ${words}: run \`konor describe deployment ${path}\` to see the differences`
       return [{ subject: addressNamed('deployment', path), summary }]
     })
 }

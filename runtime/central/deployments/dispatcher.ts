@@ -111,14 +111,14 @@ export class Dispatcher {
     this.#upgrader.stop()
     this.#unsubscribe()
     this.#cancelLook?.()
-    this.#previews.end('this central leads no more')
+    this.#previews.end('this central is no longer the leader')
   }
 
   /** Throws `KONOR_LINK_MALFORMED`. */
   heard(node: string, link: LongMessages, bytes: Uint8Array): void {
     const message = decodeFromRunner(bytes)
     if (message?.t === 'engines') {
-      this.#previews.end(`${node} linked anew while it planned`, one => one.node === node)
+      this.#previews.end(`runner ${node} reconnected during the plan`, one => one.node === node)
       this.#runners.set(node, {
         link,
         engines: message.engines,
@@ -132,7 +132,7 @@ export class Dispatcher {
     if (message.result !== undefined && this.#previews.heard(node, message.task, message.result)) {
       const { leader, logger } = this.#options
       return void recordDelivery(leader, node, message).catch((err: unknown) =>
-        logger.warn({ err, path: message.path }, 'a look at a delivery is not recorded'),
+        logger.warn({ err, path: message.path }, 'could not record a delivery status'),
       )
     }
     const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
@@ -148,7 +148,7 @@ export class Dispatcher {
     if (this.#runners.get(node)?.link !== link) return
     this.#runners.delete(node)
     this.#leftAtMs.set(node, this.#options.clock.monotonicMs())
-    this.#previews.end(`${node} went away while it planned`, one => one.node === node)
+    this.#previews.end(`runner ${node} disconnected during the plan`, one => one.node === node)
   }
 
   /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
@@ -156,7 +156,7 @@ export class Dispatcher {
     const { leader } = this.#options
     if (order.needs === undefined) return this.#preview(path, order, given, admit)
     const hold = holdOf(leader.view, path, order)
-    if (hold !== undefined) return { path, unplanned: `it would wait for ${holdText(hold)}` }
+    if (hold !== undefined) return { path, unplanned: `the deployment would wait for ${holdText(hold)}` }
     const event = await withBlobs(leader, preparation => resolutionOf(preparation, path, order, given.offer))
     if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
     return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, given, admit)
@@ -170,7 +170,7 @@ export class Dispatcher {
     if (node === undefined || link === undefined)
       return { path, unplanned: noRunnerText(leader.view, path, order) }
     if (this.#previews.count(({ rank }) => rank === 'diff') >= PREVIEWS_MAX)
-      return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
+      return { path, unplanned: `${PREVIEWS_MAX} plans are already in progress` }
     const id = newId(clock, random)
     const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, async () => {
       const task = await taskOf(leader, { id, do: 'preview', path, order, stack, ...given })
@@ -200,7 +200,7 @@ export class Dispatcher {
   async look(stack: StackContext, rank: Exclude<Rank, 'diff'>): Promise<LookResult> {
     const { leader, clock, random } = this.#options
     const { path, applied } = stack
-    if (applied === null) throw new TypeError('only what was applied is looked at')
+    if (applied === null) throw new TypeError('a drift check requires an applied deployment')
     const node = this.#choose(path, withoutOrderOptions(applied), stack)
     const link = this.#runners.get(node ?? '')?.link
     if (node === undefined || link === undefined) return noRunnerText(leader.view, path, applied)
@@ -236,7 +236,7 @@ export class Dispatcher {
       },
       (err: unknown) => {
         this.#busy.delete(path)
-        if (!this.#isStopped) logger.warn({ err, path }, 'a step of a deployment has to wait')
+        if (!this.#isStopped) logger.warn({ err, path }, 'deployment step postponed')
       },
     )
   }

@@ -112,7 +112,7 @@ test('a missing runner is said, and so is one that hangs; a slow plan counts', a
   await nextDay()
   t.falsy(stack('/db')?.unlooked)
   await pass(RUNNER_GRACE_MS)
-  t.regex(stack('/db')?.unlooked?.why ?? '', /no agent with --engine script/)
+  t.regex(stack('/db')?.unlooked?.why ?? '', /no eligible runner with --engine script/)
 
   const answer = stall('/db')
   restart()
@@ -126,7 +126,7 @@ test('a missing runner is said, and so is one that hangs; a slow plan counts', a
   stops.length = 0
   engine.clock.advanceBy(LOOK_TIMEOUT_MS)
   await engine.quiet()
-  t.regex(stack('/db')?.unlooked?.why ?? '', /r1 has made no plan within/)
+  t.regex(stack('/db')?.unlooked?.why ?? '', /r1 did not return a plan within/)
   t.is(stops.length, 1)
 })
 
@@ -182,7 +182,7 @@ test('a changed output is not followed where that would undo a change by hand', 
   await apply(thing('/net', { password: 'second' }))
   t.deepEqual(world.get('/kept'), { count: 1, secret: 'second' })
   t.deepEqual(world.get('/touched'), { count: 7, secret: 'first' })
-  t.regex(condition('/touched')?.waitsFor ?? '', /drift detected.*follows an output that has changed/)
+  t.regex(condition('/touched')?.waitsFor ?? '', /drift detected.*apply a changed output/)
   await retry('/touched')
   world.set('/undone', { count: 1, secret: 'first' })
   await nextDay()
@@ -194,7 +194,7 @@ test('the look before a changed output is followed is named while it lasts, and 
   await apply(thing('/net', { id: 1 }) + thing('/db', { on: output('/net#id'), fail: 'preview' }))
   const answer = stall('/db')
   await apply(thing('/net', { id: 2 }))
-  t.regex(condition('/db')?.waitsFor ?? '', /a look for drift on r1/)
+  t.regex(condition('/db')?.waitsFor ?? '', /a drift check on r1/)
   await answer()
   t.true(events.includes('deployment.unlooked'))
   t.like(world.get('/db'), { on: 2 })

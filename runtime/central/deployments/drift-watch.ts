@@ -171,7 +171,7 @@ export class DriftWatch {
     void work()
       .catch((err: unknown) => {
         this.#setBack(stack, 'failures')
-        if (!this.#isStopped) this.#options.logger.warn({ err, path }, 'a look for drift was not recorded')
+        if (!this.#isStopped) this.#options.logger.warn({ err, path }, 'could not record a drift check')
       })
       .finally(() => this.#looking.delete(path))
   }

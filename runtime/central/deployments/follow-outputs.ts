@@ -69,7 +69,8 @@ export class OutputFollower {
     void this.#placeOrders()
       .catch(
         (err: unknown) =>
-          this.#isStopped || this.#options.logger.warn({ err }, 'deployments follow changed outputs later'),
+          this.#isStopped ||
+          this.#options.logger.warn({ err }, 'could not propagate changed outputs; will retry'),
       )
       .finally(() => {
         this.#isBusy = false
@@ -104,7 +105,7 @@ export class OutputFollower {
         await leader.submit(({ view }) => {
           // It must not take the place of what a person has ordered meanwhile.
           if (contextAt(view, stackAddress(path))?.job !== stack.job)
-            throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was ordered meanwhile`)
+            throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was changed concurrently`)
           const follows = givenNow(view, stack.declared)
           return prepareOrder(request, path, { ...declaredAgain(stack), to: 'change', follows })
         })
@@ -124,7 +125,8 @@ export class OutputFollower {
     void looking()
       .catch(
         (err: unknown) =>
-          this.#isStopped || logger.warn({ err, path }, 'a deployment follows a changed output later'),
+          this.#isStopped ||
+          logger.warn({ err, path }, 'could not update a deployment after an output changed; will retry'),
       )
       .finally(() => this.#looks.get(path) === 'asked' && this.#looks.delete(path))
   }

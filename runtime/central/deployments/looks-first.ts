@@ -48,7 +48,7 @@ export class LooksFirst {
     try {
       if (await checkDriftFirst(this.#options, stack)) this.#clearAtMs.set(path, clock.monotonicMs())
     } catch (err) {
-      logger.warn({ err, path }, 'the drift check before an upgrade will be repeated')
+      logger.warn({ err, path }, 'drift check before an upgrade failed; will retry')
     } finally {
       this.#asked.delete(path)
       this.#onEnded(stack.declared.spec.uses)

@@ -51,7 +51,7 @@ test('a plan that announces the removal of an output in use waits before the app
     result.is === 'planned' ? { result: { ...result, outputNames: Object.keys(values) } } : {}
   await apply(thing(DB, { host: 'a', port: 1 }, forWeb))
   await apply(thing(DB, { port: 1 }, forWeb))
-  t.regex(waitsFor(), /removes outputs that a group uses: host;/)
+  t.regex(waitsFor(), /removes outputs that a group uses: host\./)
   t.is(applied.length, 1)
   await steer('promote', DB)
   t.is(keys(), 1)
@@ -62,7 +62,7 @@ test('an output that goes missing unannounced stays with its group until a secon
   await apply(thing(DB, { host: 'a', port: 1 }, forWeb) + thing('/shop/unused', { host: 'a' }))
   await apply(thing(DB, { port: 1 }, forWeb) + thing('/shop/unused'))
   t.is(condition('/shop/unused')?.state, 'ready')
-  t.regex(waitsFor(), /removes outputs that a group uses: host;/)
+  t.regex(waitsFor(), /removes outputs that a group uses: host\./)
   t.is(keys(), 2)
   await apply(thing(DB, { host: 'a', port: 1 }, forWeb))
   t.not(condition(DB)?.state, 'paused', 'the order that has the output again needs no approval')

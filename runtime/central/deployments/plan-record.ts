@@ -34,14 +34,15 @@ export function reviewedPlan(
   const newer = stack?.newerState
   const notes = [
     withdraws.length > 0 && hold(`The change removes outputs that a group uses: ${names}.`),
-    order.flags?.replace && hold(`The order has --replace ${order.flags.replace.slice(0, 3).join(', ')}.`),
-    order.flags?.forceConflicts && hold('The order has --force-conflicts.'),
+    order.flags?.replace &&
+      hold(`The operation uses --replace ${order.flags.replace.slice(0, 3).join(', ')}.`),
+    order.flags?.forceConflicts && hold('The operation uses --force-conflicts.'),
     isAdoption && totalOf(result.counts) > 0 && hold('The plan changes the infrastructure that it adopts.'),
     newer &&
       order.to !== 'push' &&
       newer.lease !== stack?.lease &&
       hold(
-        `The plan uses an outdated state. The newest was too large to copy from ${newer.on}, where it is the file state or state.lease-${newer.lease}.`,
+        `The plan uses an outdated state. The latest state was too large to copy from ${newer.on}, where it is in the file state or state.lease-${newer.lease}.`,
       ),
     isAutomatic &&
       stack?.unlooked &&
@@ -61,13 +62,13 @@ export function pushPlan(preparation: Preparation, stack: StackContext, result: 
   const next = totalOf(counts) === 0 ? 'change nothing' : changesText(changes, totalOf(counts))
   const note: PlanNote = {
     kind: 'import',
-    text: `The push replaces the engine state and changes no resource. The next order would ${next}.`,
+    text: `The push replaces the engine state and changes no resources. The next operation would ${next}.`,
   }
   return {
     is: 'planned',
     counts: countChanges([]),
     changes: [],
-    text: `The push only replaces the state. With the new state, the engine plans this for the next order:\n\n${text}`,
+    text: `The push only replaces the state. With the new state, the engine plans these changes for the next operation:\n\n${text}`,
     notes: risk ? [hold(risk), note] : [note],
   }
 }

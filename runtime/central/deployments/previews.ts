@@ -14,7 +14,7 @@ import type { Clock } from '../../ports/clock.ts'
 export const PREVIEW_TIMEOUT_MS = 4 * 60_000
 /** A runner ends a plan that hangs, and says so. This is for a runner that does not. */
 export const LOOK_TIMEOUT_MS = PLAN_TIMEOUT_MS + 5 * 60_000
-export const GAVE_WAY = 'its runner has been busy with orders and diffs, to which a look gives way'
+export const GAVE_WAY = 'the runner was busy with operations and diffs, which have priority over drift checks'
 
 /** `diff`: a person waits for it. `following`: the look before a changed output is followed. `daily`: it gives way. */
 export type Rank = 'diff' | 'following' | 'daily'
@@ -29,7 +29,7 @@ interface Asked {
 export function noRunnerText(view: StateView, path: string, order: Order): string {
   const access = runnerAccess(view, path, order)
   if (access.to === 'none') return access.why
-  return `no agent with --engine ${order.engine} that may plan it has a link now`
+  return `no eligible runner with --engine ${order.engine} is connected`
 }
 
 /** The plans that runners are making on copies of states. They are in no journal: a new leader asks anew. */
@@ -47,7 +47,7 @@ export class Previews {
     if (rank !== 'daily') this.makeWayOn(node)
     const answered = new Promise<TaskResult | string>(answer => this.#open.set(id, { ...asked, answer }))
     const timeoutMs = rank === 'diff' ? PREVIEW_TIMEOUT_MS : LOOK_TIMEOUT_MS
-    const late = `${node} has made no plan within ${timeoutMs / 60_000} minutes`
+    const late = `runner ${node} did not return a plan within ${timeoutMs / 60_000} minutes`
     const cancel = this.#clock.startTimer(timeoutMs, () => this.end(late, one => one.id === id))
     try {
       const task = await taskOf()

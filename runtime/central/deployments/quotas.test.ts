@@ -71,7 +71,7 @@ test('neither a wrong path nor a label of their own leads people past quotas and
     manifest('Namespace', { path: '/prod/shop', labels }, { roles: { admin: ['everyone'] } })
   await apply(rule + namespace('/prod', undefined, { rules: ['/rule'] }) + own({}))
   const admin = await member('ana')
-  await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no namespace/ })
+  await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no Namespace/ })
   await t.throwsAsync(apply(own({ env: 'dev' }), admin), {
     message: /^rules depend on the labels of \/prod\/shop/,
   })

@@ -32,7 +32,7 @@ export async function recordLook(leader: Leader, before: StackContext, result: L
       const now = contextAt(view, stackAddress(path))
       const isKnown = event.type === 'UNLOOKED' && now?.unlooked?.why === event.why
       if (isKnown || isOvertaken(before, now))
-        throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `a look at ${path} has no news`)
+        throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `the drift check of ${path} has no new result`)
       return { input: factsInput({ path, task: null, events: [event] }), blobs }
     })
     return true
@@ -68,5 +68,5 @@ function factOf(
 function whyNot(result: LookResult): string {
   if (typeof result === 'string') return result
   const said = result.is === 'failed' ? result.diagnostics.map(diagnosticText).join('; ') : ''
-  return said || 'its runner has answered with no plan'
+  return said || 'the runner did not return a plan'
 }

@@ -128,7 +128,7 @@ export async function recordPreview(
   result: TaskResult,
 ): Promise<EnginePreview & Pick<PlanResult, 'unmasked'>> {
   if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
-  if (result.is !== 'planned') return { path, unplanned: 'its runner has answered with no plan' }
+  if (result.is !== 'planned') return { path, unplanned: 'the runner did not return a plan' }
   const isDrifted = totalOf(result.counts) > 0
   const isNews = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
   if (isNews && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
@@ -201,7 +201,12 @@ function factOf(
     const { plan, blob } = planRecord(preparation.view, stack, stack.task.id, reviewed)
     return { event: { type: 'PLANNED', plan }, blobs: [blob] }
   }
-  return { event: { type: 'FAILED', diagnostics: [{ summary: 'its runner has answered another question' }] } }
+  return {
+    event: {
+      type: 'FAILED',
+      diagnostics: [{ summary: 'the runner returned a result for a different step' }],
+    },
+  }
 }
 
 /** The outputs take the place of those before; entries that people added at the path stay. */
@@ -221,7 +226,7 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
     if (taken !== undefined)
       throw new KonorError(
         'KONOR_ENGINE_IN_USE',
-        `${path} has ${taken[0]} already: remove it, or order with a prefix`,
+        `${path} already has the key ${taken[0]}: remove the key, or set a prefix on the deployment`,
       )
     const entries = { ...Object.fromEntries(kept), ...outputs }
     const isDestroy = order?.to === 'destroy'

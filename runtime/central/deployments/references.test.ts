@@ -99,7 +99,7 @@ test('an output that is missing or does not fit the form is named, at once where
       thing('/a', { x: output('/net#ip') }) +
       thing('/b', { count: output('/net#id') }),
   )
-  t.regex(condition('/a')?.waitsFor ?? '', /\/net has no output ip; it has id/)
+  t.regex(condition('/a')?.waitsFor ?? '', /\/net has no output ip \(available: id\)/)
   t.regex(condition('/b')?.waitsFor ?? '', /\/spec\/with\/count expected an integer/)
   await t.throwsAsync(apply(thing('/c', { x: output('/net#constructor') })), {
     message: /has no output constructor/,
@@ -175,7 +175,7 @@ test('a changed output needs the approvals of its user, also where no resource c
   await apply(thing('/net', { id: 2 }))
   t.regex(
     condition('/shop/app')?.waitsFor ?? '',
-    /approval 1 of 1.*change no resource, and an output that it refers to has changed/,
+    /approval 1 of 1.*change no resources\. A referenced output changed/,
   )
   await steer('promote', '/shop/app', await member('lea', 'leads'))
   t.is(condition('/shop/app')?.state, 'ready')

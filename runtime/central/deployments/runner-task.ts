@@ -32,7 +32,7 @@ function build(preparation: Preparation, request: TaskRequest): Task {
   const { id, do: what, path, order, stack } = request
   const keysOf = (scope: string) => seals.keysOf(scope).map(({ id: keyId, key }) => ({ id: keyId, key }))
   const outputKey = keysOf(path).at(-1)
-  if (outputKey === undefined) throw new TypeError('a key ring holds at least one key')
+  if (outputKey === undefined) throw new TypeError('the keyring is empty')
   const textOf = (copy: SealedCopy | null | undefined): string | null =>
     !copy || what === 'apply'
       ? null

@@ -43,7 +43,7 @@ export function stepBack(
   const { path, offer, from, to } = turn
   const order = whyNotBack(stack, turn) ?? orderOrRefusal(preparation, stack, from)
   if (typeof order === 'string') return { path, stranded: order }
-  const message = `back from version ${to.version} of ${offer} to version ${from.version}`
+  const message = `rollback of ${offer} from version ${to.version} to version ${from.version}`
   const asked = { ...order, askedBy: back?.by ?? by }
   return { path, job, declare: declared(job, 'deployment.downgrade', message, path, asked) }
 }

@@ -33,7 +33,7 @@ test('a further wave waits for its calendar', async t => {
   await apply(db('/a') + db('/b'))
   await apply(dbOffer({ release: 2 }))
   await pass(24)
-  t.regex(upgrade().reason, /waits for the calendar/)
+  t.regex(upgrade().reason, /waiting for the calendar/)
   t.is(on(2, ['/a', '/b']).length, 1)
 })
 
@@ -104,7 +104,7 @@ test('upgrades that have ended leave no run of their policy behind, and no turn 
   }
   await forget('/a')
   await pass(1)
-  t.regex(upgrade().reason, /has seen none ready/)
+  t.regex(upgrade().reason, /none has been verified/)
   const { view } = engine.leader
   t.deepEqual([upgrade().number, view.count('policy-run'), view.count('turn')], [3, runsOfGroups, 0])
 })

@@ -24,7 +24,7 @@ test('a new version goes to volunteers first, then in waves, once each, whoever 
   t.deepEqual(on(2, paths), ['/v/1', '/v/2'])
   t.deepEqual(
     upgrade().waves.map(({ reach }) => reach),
-    ['agreed to be first', '50%', '100%'],
+    ['early adopters', '50%', '100%'],
   )
   leadAnew()
   await pass(24)
@@ -46,10 +46,10 @@ test('without a policy deployments stay until an upgrade is started, and only a 
   await apply(db('/a') + dbOffer({ release: 1 }))
   await apply(dbOffer({ release: 2 }, {}))
   t.like(upgrade(), { state: 'none', actions: ['start'], counts: { waiting: 1 } })
-  await t.throwsAsync(steerUpgrade('start'), { message: /names no policy/ })
+  await t.throwsAsync(steerUpgrade('start'), { message: /has no upgrade policy/ })
   await t.throwsAsync(steerUpgrade('abort'), { message: /no upgrade has started/ })
   await t.throwsAsync(steerUpgrade('start', FIRST, { policy: 'canary' }), { message: /does not use gradual/ })
-  await t.throwsAsync(apply(dbOffer({}, { upgrade: { policy: 'lost' } })), { message: /it is not declared/ })
+  await t.throwsAsync(apply(dbOffer({}, { upgrade: { policy: 'lost' } })), { message: /it does not exist/ })
   await steerUpgrade('start', FIRST, { policy: 'waves' })
   t.deepEqual(on(2, ['/a']), ['/a'])
 })
@@ -67,7 +67,7 @@ test('when one fails all go back, the rest is not touched, and new deployments g
   t.deepEqual(on(2, paths), ['/good'])
   await pass(1)
   t.like(upgrade(), { state: 'undone', counts: { 'went-back': 2, waiting: 2 } })
-  t.regex(upgrade().deployments[0]?.reason ?? '', /version 2 failed here in job \w+: no room/)
+  t.regex(upgrade().deployments[0]?.reason ?? '', /version 2 failed in job \w+: no room/)
   t.true(paths.every(path => world.get(path)?.['release'] === 1 && condition(path)?.state === 'ready'))
   t.is(new Set(applied).size, 2)
   await apply(db('/new') + good)
@@ -168,7 +168,7 @@ test('what is failed, drifted, does not fit or breaks a rule is left out untouch
   const reasons = upgrade().deployments.map(({ path, reason }) => `${path} ${reason}`)
   t.regex(
     reasons.join('\n'),
-    /drifted left out: its state is drifted.*\n.*its state is failed.*\n.*Not yet.*\n.*invalid values for offer/,
+    /drifted skipped: its state is drifted.*\n.*its state is failed.*\n.*Not yet.*\n.*invalid values for offer/,
   )
   await retry('/drifted')
   await steerUpgrade('retry')
@@ -198,7 +198,7 @@ test('a deployment says when it cannot go back', async t => {
   await apply(db('/a', { novel: 1 }))
   await steerUpgrade('abort')
   t.is(upgrade().state, 'stranded')
-  t.regex(upgrade().deployments[0]?.reason ?? '', /cannot go back to version 2: invalid values for offer/)
+  t.regex(upgrade().deployments[0]?.reason ?? '', /cannot roll back to version 2: invalid values for offer/)
   t.deepEqual(on(3, ['/a']), ['/a'])
 })
 

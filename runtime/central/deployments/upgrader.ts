@@ -85,7 +85,7 @@ export class Upgrader {
     } catch (err) {
       this.#changed.add(offer)
       if (!this.#isStopped && !isKonorError(err, 'KONOR_ENGINE_VERSION_MOVED'))
-        this.#options.logger.warn({ err, offer }, 'an upgrade goes on later')
+        this.#options.logger.warn({ err, offer }, 'offer upgrade step failed; will retry')
     }
   }
 

@@ -17,7 +17,7 @@ import { newId } from '../writes/writes-context.ts'
 const SYSTEM = {
   principal: 'system',
   scopes: ['system'],
-  message: 'take-over: rolls out what the restored data had committed',
+  message: 'takeover: roll out the committed revision from the restored data',
 }
 
 /** What signatures of this cluster's centrals are checked against. */
@@ -80,7 +80,7 @@ export class Adoption {
     if (run.proof === undefined || !isNews(leader.view, group, run.proof)) return
     const signed = signedOf(this.#options, run)
     if (signed === undefined)
-      return logger.warn({ node, group }, 'a node shows a revision that no central has signed')
+      return logger.warn({ node, group }, 'a node reported a revision without a valid signature from central')
     const record = (job?: JobInput, blobs: Prepared['blobs'] = []) => {
       const body = { group, node, signed, highest, ...(job && { job }) } satisfies AdoptBody
       return leader.submit(() => ({ input: inputOf(SYSTEM, 'adopt', body), blobs }))
@@ -90,7 +90,7 @@ export class Adoption {
       if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
       logger.warn(
         { node, group, revision: signed.revision },
-        'a node has heard of a revision and does not have it',
+        'a node reported a revision that it does not have',
       )
     })
     if (bytes === undefined) return
@@ -100,7 +100,7 @@ export class Adoption {
     if (isAdopted === true)
       logger.warn(
         { group, node, revision: signed.revision, job: asked.id },
-        'nodes run a revision that this data lacks: the policy of the group rolls the restored content out',
+        "nodes run a revision that the restored data lacks; rolling out the restored content with the group's policy",
       )
   }
 }

@@ -13,7 +13,7 @@ export function writeTakeOver(dataDir: string): Promise<void> {
   return writeSecret(
     dataDir,
     TAKE_OVER_FILE,
-    Buffer.from('The next start takes the nodes over, and removes this file.\n'),
+    Buffer.from('At its next start, central takes over the nodes and removes this file.\n'),
   )
 }
 

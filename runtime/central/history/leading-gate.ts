@@ -45,7 +45,7 @@ export function leadingGate({
         if (node !== undefined) seconds.followsAnother(node)
         throw new KonorError(
           'KONOR_LINK_OTHER_HISTORY',
-          'this node follows another central of its cluster, whose history this one lacks: one of the two is a copy',
+          'this node follows another central of the cluster, whose history this central does not have: one of the two centrals is a copy',
         )
       }
       if (node === undefined) return undefined

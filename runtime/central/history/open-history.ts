@@ -16,7 +16,7 @@ import { whyLooking } from '../../engine/own-history.ts'
 import { SecondCentrals } from './second-centrals.ts'
 import type { CommandName } from '../../engine/routes/commands.ts'
 
-const NEXT = 'konor diff shows what taking over would change, and konor up --take-over does it'
+const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over'
 
 /** How a leadership stands to the other histories of its cluster. */
 export interface OpenHistory {
@@ -45,10 +45,13 @@ export function openHistory(
     const gate = leadingGate({ leader, clock, hasTakenOver, adoption, seconds })
     return { gate, conditions: [seconds], reads: { fleetDiff: () => fleetDiff(leader) } }
   }
-  logger.warn({ cluster: clusterId, ...leader.position }, `${why}; it takes no node and no write. ${NEXT}`)
+  logger.warn(
+    { cluster: clusterId, ...leader.position },
+    `${why}. Central accepts no agents or writes. ${NEXT}`,
+  )
   const look = new FleetLook(leader, signer, why)
   const reads = { fleetDiff: () => fleetDiff(leader, look) }
-  const refusal = new KonorError('KONOR_ENGINE_LOOKING', `nothing was changed, ${why}`)
+  const refusal = new KonorError('KONOR_ENGINE_LOOKING', `nothing was changed, because ${why}`)
   return {
     gate: look,
     conditions: [],

@@ -27,7 +27,7 @@ export interface SecondCentralsOptions {
 /** What a central learns from agents of other centrals with its key: the alert `second-central`. */
 export class SecondCentrals implements Condition {
   readonly kind = 'second-central'
-  readonly whyOver = 'no node has told of it lately, which does not prove that it is gone'
+  readonly whyOver = 'no node has reported the second central recently, but it may still be running'
   readonly #options: SecondCentralsOptions
   readonly #startedMs: number
   /** Nodes that follow another central, with when each came last. */
@@ -43,7 +43,7 @@ export class SecondCentrals implements Condition {
   followsAnother(node: string): void {
     const { leader, clock, logger, onOutrun } = this.#options
     if (this.#strays.size === 0)
-      logger.error({ node }, 'a node follows a second central of this cluster, and is turned away')
+      logger.error({ node }, 'rejected a node that follows a second central of this cluster')
     this.#strays.set(node, clock.monotonicMs())
     const nodes = leader.view.count('node') - leader.view.ended('node').length
     if (this.#isOutrun || 2 * this.#strays.size <= nodes) return
@@ -59,12 +59,12 @@ export class SecondCentrals implements Condition {
     const { address, isLooking } = met
     if (!this.#met.has(address)) {
       if (this.#met.size >= MET_KEPT_MAX) return
-      logger.error({ node, address, isLooking }, 'a node has met a second central of this cluster')
+      logger.error({ node, address, isLooking }, 'a node reported a second central of this cluster')
     }
-    const what = isLooking ? 'which only looks' : 'which has another history'
+    const what = isLooking ? 'which is in recovery mode' : 'which has a different history'
     const finding = {
       subject: `central/${address}`,
-      summary: `node ${node} met a second central of this cluster at ${address}, ${what}, and stayed with this one: stop the other, or move it to where no agent looks`,
+      summary: `node ${node} found a second central of this cluster at ${address}, ${what}. The node stayed with this central. Stop the other central, or move it to an address that agents do not use`,
       evidence: { node, address, looking: isLooking, at: isoTime(clock.wallMs()) },
     }
     this.#met.set(address, { finding, atMs: clock.monotonicMs() })
@@ -84,7 +84,7 @@ export class SecondCentrals implements Condition {
     if (count === 0) return []
     const nodes = [...this.#strays.keys()].sort().slice(0, NODES_NAMED_MAX)
     const named = `${nodes.join(', ')}${count > nodes.length ? ` and ${count - nodes.length} more` : ''}`
-    const summary = `a second central of this cluster has commanded ${named}, and this one turns such nodes away: stop the central that is a copy; if the nodes followed the copy, start the other once with konor up --take-over`
+    const summary = `a second central of this cluster has sent commands to ${named}, so this central rejects those nodes. Stop the central that is a copy. If the nodes followed the copy, start the original once with konor up --take-over`
     return [{ subject: CLUSTER, severity: 'critical', summary, evidence: { nodes, count } }]
   }
 }

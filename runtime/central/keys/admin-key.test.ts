@@ -17,10 +17,10 @@ test('a cluster that is there gets no new admin key: who starts it without the f
   }
   t.deepEqual(await warningsAtStart(), [])
   renameSync(file, aside)
-  t.regex((await warningsAtStart()).join(), /admin\.key is missing: put it back/)
+  t.regex((await warningsAtStart()).join(), /admin\.key is missing: restore it/)
   t.false(existsSync(file))
   writeFileSync(file, 'konor_of-another-cluster\n')
-  t.regex((await warningsAtStart()).join(), /admin\.key does not open this cluster/)
+  t.regex((await warningsAtStart()).join(), /admin\.key is not a valid key for this cluster/)
   renameSync(aside, file)
   t.deepEqual(await warningsAtStart(), [])
 })

@@ -67,11 +67,11 @@ export async function keepAdminKey(
   const serial = cluster?.keys.find(({ id }) => id === FIRST_KEY)?.serial
   if (serial !== undefined) {
     await writeKey(dataDir, apiKeyOf(secret, serial))
-    logger.info({ file }, 'has the first key of the cluster as it is since it was rotated')
+    logger.info({ file }, 'updated admin.key after root key rotation')
     return
   }
-  const what = isThere ? `${file} does not open this cluster` : `${file} is missing`
-  const mend = 'put it back, from the old data directory or a backup, or save another key of an admin there'
+  const what = isThere ? `${file} is not a valid key for this cluster` : `${file} is missing`
+  const mend = 'restore it from the old data directory or a backup, or save another admin key in that file'
   logger.warn({ file }, `${what}: ${mend}`)
 }
 
@@ -86,7 +86,9 @@ export function whenKeyRotated(
     if (!outputs.some(({ type }) => type === FIRST_KEY_ROTATED)) return
     kept = kept
       .then(keep)
-      .catch((cause: unknown) => logger.warn({ err: cause }, `${FILE} is as it was before it was rotated`))
+      .catch((cause: unknown) =>
+        logger.warn({ err: cause }, `could not update ${FILE} after root key rotation`),
+      )
   })
   return () => {
     unsubscribe()

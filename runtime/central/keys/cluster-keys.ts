@@ -34,7 +34,7 @@ export async function clusterKeys(
   if (!isNew)
     throw new KonorError(
       'KONOR_JOURNAL_KEY_MISSING',
-      `${file} is missing, and no agent of this cluster would take a central with another key`,
+      `${file} is missing, and the agents of this cluster reject a central with a different key`,
     )
   const keys: ClusterKeys = { keyPair: createKeyPair(random.bytes(32)), tokenSecret: random.bytes(32) }
   await writeSecret(dataDir, 'cluster.key', encodeKeys(keys))
@@ -45,13 +45,9 @@ export async function clusterKeys(
 export function givenClusterKeys(file: string): ClusterKeys {
   const given = readIfThere(file)
   if (given === undefined)
-    throw new KonorError(
-      'KONOR_CLI_FILE_UNREADABLE',
-      `there is no ${file}, which is to hold the key of the cluster`,
-      {
-        help: `Copy it from a central of the cluster. For a new cluster \`konor cluster-key ${file}\` makes one.`,
-      },
-    )
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `cluster key file ${file} does not exist`, {
+      help: `Copy it from another central of the cluster. For a new cluster, create it with \`konor cluster-key ${file}\`.`,
+    })
   return decodeKeys(file, given)
 }
 
@@ -114,7 +110,7 @@ function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
   } catch (cause) {
     throw new KonorError(
       'KONOR_JOURNAL_CORRUPT',
-      `${file} is damaged: restore it from a backup; without it no agent recognises this central`,
+      `${file} is corrupt: restore it from a backup, because agents need this key to recognize central`,
       { cause },
     )
   }

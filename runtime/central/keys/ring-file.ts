@@ -20,7 +20,7 @@ export const RING_FILE = 'values.keys'
 const LINE = /^(\S+) ([\w-]{43})$/
 const OTHERS_MAY_READ = 0o077
 
-const HEAD = `# Keys of sealed values: the newest by its time seals, all of them open. Keep a copy apart from backups.
+const HEAD = `# Keys for sealed values. The newest key encrypts, and all keys decrypt. Store a copy separately from backups.
 `
 
 export interface RingFileOptions {
@@ -40,7 +40,7 @@ export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
       throw notMade(options.file, cause)
     })
   ring.read()
-  options.reloads?.add('the keys of sealed values', () => ring.reread())
+  options.reloads?.add('the keys for sealed values', () => ring.reread())
   return ring
 }
 
@@ -121,7 +121,10 @@ class RingFile implements KeyRing {
   read(): void {
     const { file } = this.#options
     if ((statSync(file).mode & OTHERS_MAY_READ) !== 0)
-      throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} can be read by others: run chmod 600 ${file}`)
+      throw new KonorError(
+        'KONOR_SEAL_RING_DAMAGED',
+        `${file} is accessible to other users: run chmod 600 ${file}`,
+      )
     const stamp = stampOf(file)
     const secrets = readFileSync(file, 'utf8')
       .split('\n')
@@ -129,7 +132,7 @@ class RingFile implements KeyRing {
       .flatMap((line, index) =>
         line === '' || line.startsWith('#') ? [] : [secretIn(file, line, index + 1)],
       )
-    if (secrets.length === 0) throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} holds no key`)
+    if (secrets.length === 0) throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} contains no keys`)
     // An operator who puts lost keys back appends them, and perhaps some that are there.
     this.#secrets = [...new Map(secrets.map(one => [one.id, one])).values()].toSorted(
       (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
@@ -150,10 +153,10 @@ class RingFile implements KeyRing {
 function notMade(file: string, cause: unknown): unknown {
   const { code = '' } = cause as NodeJS.ErrnoException
   if (!['EACCES', 'EPERM', 'EROFS'].includes(code)) return cause
-  const message = `there is no ${file} with the keys of sealed values, and central may not make it (${code})`
+  const message = `value key file ${file} does not exist, and central cannot create it (${code})`
   return new KonorError('KONOR_CLI_FILE_UNREADABLE', message, {
     cause,
-    help: 'Check the path. For a new file, central must be able to write to its folder.',
+    help: 'Check the path. To create the file, central needs write access to its directory.',
   })
 }
 
@@ -162,7 +165,7 @@ function secretIn(file: string, line: string, number: number): RingSecret {
   const [, createdAt, encoded] = LINE.exec(line) ?? []
   if (createdAt !== undefined && encoded !== undefined && !Number.isNaN(Date.parse(createdAt)))
     return ringSecret(createdAt, Buffer.from(encoded, 'base64url'))
-  throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file}:${number} expected a time and a key`)
+  throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file}:${number} expected a timestamp and a key`)
 }
 
 function stampOf(file: string): string {

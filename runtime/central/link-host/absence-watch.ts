@@ -127,7 +127,7 @@ export class AbsenceWatch {
     const { leader, logger } = this.#options
     this.#isRecording = true
     Promise.all(inputs.map(input => leader.submitFact(input)))
-      .catch((err: unknown) => logger.warn({ err }, 'absent nodes were not recorded; it is said again'))
+      .catch((err: unknown) => logger.warn({ err }, 'could not record absent nodes; will retry'))
       .finally(() => (this.#isRecording = false))
   }
 }

@@ -208,7 +208,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   admit(session: AgentSession, node: string): boolean {
     const older = this.#welcomed.get(node)
     if (older !== undefined && this.#openedAs(older) > this.#openedAs(session)) {
-      session.refuse('KONOR_LINK_REPLACED', 'a newer link of this node is up')
+      session.refuse('KONOR_LINK_REPLACED', 'this node already has a newer link')
       return false
     }
     this.#greeting.delete(session)
@@ -216,7 +216,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     session.node = node
     if (older !== undefined) {
       this.feed.remove(older)
-      older.refuse('KONOR_LINK_REPLACED', 'a newer link of this node took its place')
+      older.refuse('KONOR_LINK_REPLACED', 'a newer link from this node replaced this link')
     }
     this.#liveness?.up(node)
     return true
@@ -300,7 +300,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     const nowMs = this.time.nowMs()
     for (const session of this.#greeting)
       if (!session.isHeld && nowMs - session.waitsSinceMs >= HELLO_TIMEOUT_MS)
-        session.refuse('KONOR_LINK_NO_HELLO', 'no hello came in time')
+        session.refuse('KONOR_LINK_NO_HELLO', 'timed out waiting for hello')
     for (const session of this.#sessions.keys()) session.swept()
     this.feed.retry()
     this.#tellCentrals()
@@ -334,7 +334,7 @@ export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost
     connectionsMax: options.options.connectionsMax ?? CONNECTIONS_MAX,
     handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
     onLink: link => links.opened(link),
-    onError: error => options.logger.warn({ err: error }, 'a connection was not accepted'),
+    onError: error => options.logger.warn({ err: error }, 'could not accept a connection'),
   })
   links.start()
   return {

@@ -238,7 +238,7 @@ export class DesireFeed {
     } catch (error) {
       this.#logger.error(
         { err: error, group, node: receiver.node },
-        'a desire was not sent; it is tried again',
+        'could not send the desired state to a node; will retry',
       )
     }
     const groups = this.#unsent.get(receiver) ?? new Set()

@@ -236,7 +236,7 @@ class Liveness implements LivenessMonitor {
       if (failed !== undefined)
         logger.warn(
           { err: failed.reason, changes: changes.length },
-          'liveness was not recorded; it is said again',
+          'could not record node liveness; will retry',
         )
     })
   }
@@ -277,7 +277,7 @@ class Liveness implements LivenessMonitor {
     if (!verdict.isDisputed) this.#disputed.delete(node)
     else if (!this.#disputed.has(node)) {
       this.#disputed.add(node)
-      logger.warn({ node }, 'gossip calls a node dead that speaks on its link: it counts as alive')
+      logger.warn({ node }, 'gossip reports a node as dead, but its link is active; treating it as alive')
     }
     return verdict
   }

@@ -47,9 +47,13 @@ export class RedeemGate {
         await new Promise<void>(resolve => attempts.waiting.push(resolve))
       this.#refill(attempts)
       if (attempts.failuresLeft < 1)
-        throw new KonorError('KONOR_LINK_ATTEMPTS', 'too many tokens from this address were refused: wait', {
-          details: { bound: 'REDEEM_FAILURES_PER_ADDRESS_MAX', max: REDEEM_FAILURES_PER_ADDRESS_MAX },
-        })
+        throw new KonorError(
+          'KONOR_LINK_ATTEMPTS',
+          'too many invalid tokens from this address: try again later',
+          {
+            details: { bound: 'REDEEM_FAILURES_PER_ADDRESS_MAX', max: REDEEM_FAILURES_PER_ADDRESS_MAX },
+          },
+        )
       return await this.#redeem(attempts, redeem, isFailure)
     } finally {
       attempts.present--

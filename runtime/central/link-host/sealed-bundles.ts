@@ -32,7 +32,8 @@ function layeredBy({ sets, committed, previous, candidate, revisions }: GroupCon
 
 const REFUSAL = {
   code: 'KONOR_SEAL_AGENT_OLD',
-  message: 'it holds sealed values, which this agent cannot open: install the version of central there',
+  message:
+    "the revision contains sealed values, which this agent cannot decrypt: upgrade the agent to central's version",
 }
 
 /** By the bytes: a bundle is asked for in many pieces. */

@@ -70,14 +70,14 @@ export function checkHello(hello: AgentHello, clusterId: string, position: Posit
   if (min > LINK_PROTOCOL.max || max < LINK_PROTOCOL.min)
     throw new KonorError(
       'KONOR_LINK_PROTOCOL',
-      `the agent speaks protocol ${min} to ${max}, this central ${LINK_PROTOCOL.min} to ${LINK_PROTOCOL.max}`,
+      `the agent supports protocol versions ${min} to ${max}, but this central supports ${LINK_PROTOCOL.min} to ${LINK_PROTOCOL.max}`,
     )
   const latestMs = Math.max(position.timeline, wallMs) + TIMELINE_AHEAD_MS_MAX
   const isFar = hello.timeline > latestMs || hello.epoch - position.epoch > EPOCH_JUMP_MAX
   if (isFar)
     throw new KonorError(
       'KONOR_LINK_MALFORMED',
-      `the agent claims to have heard epoch ${hello.epoch} of timeline ${hello.timeline}, which cannot be, if the clock of this central is right`,
+      `the agent reports epoch ${hello.epoch} of timeline ${hello.timeline}, which is impossible if central's clock is correct`,
       { details: { timeline: hello.timeline, epoch: hello.epoch } },
     )
 }

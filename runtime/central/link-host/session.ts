@@ -87,7 +87,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     if (this.#isEnded) return
     this.heardAtMs = this.#host.time.nowMs()
     if (++this.#messages > MESSAGES_PER_SWEEP_MAX)
-      return this.refuse('KONOR_LINK_FLOOD', 'this link sends more messages than it may')
+      return this.refuse('KONOR_LINK_FLOOD', 'this link exceeded its message rate limit')
     try {
       const message = decodeAgentMessage(bytes)
       if (message !== undefined)
@@ -106,7 +106,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     const claim = isOfHistory ? claimsOf(this.#host.leader.view).at(-1) : undefined
     // The gate tells of these once: their agents come again every few seconds.
     if (!isOfHistory)
-      this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'a link is closed')
+      this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'closed a link')
     this.#say({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
     this.link.close(new KonorError(code, message))
   }
@@ -139,7 +139,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
 
   giveUp(silentMs: number): void {
     this.link.close(
-      new KonorError('KONOR_LINK_SILENT', `the agent was silent for ${Math.round(silentMs)} ms`),
+      new KonorError('KONOR_LINK_SILENT', `no message from the agent for ${Math.round(silentMs)} ms`),
     )
   }
 
@@ -155,14 +155,14 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
         if (this.#host.gate.closed !== undefined) throw this.#host.gate.closed
         return this.#holdWhile(this.#redeem(message))
       case 'hello':
-        if (this.#survey !== undefined) return this.refuse('KONOR_LINK_MALFORMED', 'hello was said twice')
+        if (this.#survey !== undefined) return this.refuse('KONOR_LINK_MALFORMED', 'received a second hello')
         return this.#holdWhile(this.#hello(message))
       case 'ping':
       case 'pong':
         return
       default:
         if (this.#identity() === undefined) return this.#refuseUnknown()
-        return this.refuse('KONOR_LINK_MALFORMED', `${message.t} came before hello`)
+        return this.refuse('KONOR_LINK_MALFORMED', `received ${message.t} before hello`)
     }
   }
 
@@ -194,11 +194,11 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       case 'redeem':
         return this.#holdWhile(this.#redeem(message))
       case 'hello':
-        return this.refuse('KONOR_LINK_MALFORMED', 'hello was said twice')
+        return this.refuse('KONOR_LINK_MALFORMED', 'received a second hello')
       case 'runs':
       case 'chunk':
       case 'refused':
-        return this.refuse('KONOR_LINK_MALFORMED', `${message.t} answers nothing that was asked`)
+        return this.refuse('KONOR_LINK_MALFORMED', `received ${message.t} without a matching request`)
     }
   }
 
@@ -220,7 +220,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     // An agent says all its tokens in one go.
     this.#messages--
     if (++this.#redeems > REDEEMS_PER_LINK_MAX)
-      return this.refuse('KONOR_LINK_FLOOD', 'more redemptions than an agent has tokens', token)
+      return this.refuse('KONOR_LINK_FLOOD', 'too many join tokens on one link', token)
     try {
       const input = redeemInput(message, this.key)
       const { body } = await redeems.pass(
@@ -231,13 +231,13 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       )
       const { node, ...added } = body as { readonly node: string; readonly group?: string }
       this.#greetWith({ t: 'redeemed', token, ...added, name: node })
-      logger.info({ tokenId: token, node, ...added, from: this.link.remoteAddress }, 'a token was redeemed')
+      logger.info({ tokenId: token, node, ...added, from: this.link.remoteAddress }, 'accepted a join token')
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
       const { code, message: why } = thrown
       logger.warn(
         { code, reason: why, tokenId: token, from: this.link.remoteAddress },
-        'a redemption was refused',
+        'rejected a join token',
       )
       if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
         return this.refuse(code, why, token)
@@ -266,8 +266,9 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   async #welcome(hello: AgentHello, known: string, keeps: readonly string[]): Promise<void> {
     const { leader, logger } = this.#host
     if (await this.#host.isTaken(known, this, hello.run)) {
-      const advice = 'stop this one, or give it an empty data directory, a token and a name of its own'
-      return this.refuse('KONOR_LINK_DUPLICATE', `another agent runs with the key of ${known}: ${advice}`)
+      const advice =
+        'stop this agent, or restart it with an empty data directory, a new token and a different name'
+      return this.refuse('KONOR_LINK_DUPLICATE', `another agent is using the key of node ${known}: ${advice}`)
     }
     if (this.#isEnded) return
     const input = helloInput(hello, this.key, known)
@@ -275,7 +276,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     if (this.#isEnded) return
     const { node } = body as { readonly node: string }
     if (compareOrder(hello, leader.position) > 0)
-      return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has heard a newer central')
+      return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has already seen a newer leader')
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
     this.#opens = hello.opens === true
@@ -283,13 +284,13 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#greetWith(welcome)
     if (this.#host.membership !== undefined) this.#say({ t: 'ping', n: this.#host.membership.keyStage })
-    logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'an agent is linked')
+    logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'agent connected')
     this.#host.feed.add(this)
   }
 
   #report(message: ReportMessage, node: string): void | Promise<void> {
     if (message.groups.length > REPORT_GROUPS_MAX)
-      return this.refuse('KONOR_LINK_MALFORMED', `a report names at most ${REPORT_GROUPS_MAX} groups`)
+      return this.refuse('KONOR_LINK_MALFORMED', `a report may contain at most ${REPORT_GROUPS_MAX} groups`)
     this.#reports++
     this.#record(message, node)
       .catch((thrown: unknown) => this.#fail(thrown))
@@ -308,7 +309,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       faults.hit('central.after-report')
     } catch (thrown) {
       // Not recorded, not answered: the agent says it again.
-      logger.warn({ err: thrown, node, seq: message.seq }, 'a report was not recorded')
+      logger.warn({ err: thrown, node, seq: message.seq }, 'could not record a report')
       if (isKonorError(thrown, 'KONOR_ENGINE_NO_LEADER')) this.refuse(thrown.code, thrown.message)
       return
     }
@@ -327,10 +328,14 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     this.#messages--
     if (!feed.names(this, message.digest)) {
       this.#messages++
-      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_REFUSED', 'no desire of this node names the blob')
+      return this.#refuseFetch(
+        message,
+        'KONOR_LINK_BLOB_REFUSED',
+        "the blob is not part of this node's desired state",
+      )
     }
     if (this.#fetches >= LINK_FETCHES_MAX)
-      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many fetches at once')
+      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
     this.#fetches++
     chunks
       .serve(this.link, message, this.#opens ? undefined : whySealed)
@@ -350,7 +355,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   }
 
   #refuseUnknown(): void {
-    this.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node is known by this key: redeem a token first')
+    this.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this key: join with a token first')
   }
 
   /** The node that this key speaks for. */
@@ -374,14 +379,16 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
 
   #fail(thrown: unknown): void {
     if (isKonorError(thrown)) return this.refuse(thrown.code, thrown.message)
-    this.#host.logger.error({ err: thrown, node: this.node }, 'a message of an agent could not be handled')
+    this.#host.logger.error({ err: thrown, node: this.node }, 'could not handle a message from an agent')
     this.refuse('KONOR_LINK_HANDLER', 'the message could not be handled')
   }
 
   /** What an agent waits for and never asks for again: where there is no room for it, the agent must begin anew. */
   #greetWith(message: CentralMessage): void {
     if (this.link.send(encodeCentralMessage(message))) return
-    this.link.close(new KonorError('KONOR_LINK_BUSY', `the link of an agent is too full for a ${message.t}`))
+    this.link.close(
+      new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: the link's send buffer is full`),
+    )
   }
 
   /** Small answers. A queue that is too full for one belongs to a peer that does not read: it repeats what it needs. */

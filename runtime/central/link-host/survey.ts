@@ -57,14 +57,14 @@ export class Survey {
     else if (message.t === 'refused') this.#fetcher.onRefused(message)
     else if (message.t !== 'runs') return false
     else if (this.#runs.push(...message.groups) > LINK_GROUPS_MAX)
-      throw new KonorError('KONOR_LINK_MALFORMED', `a node serves at most ${LINK_GROUPS_MAX} groups`)
+      throw new KonorError('KONOR_LINK_MALFORMED', `a node may serve at most ${LINK_GROUPS_MAX} groups`)
     else if (message.isLast) this.#answered()
     return true
   }
 
   #whileLinked<T>(work: Promise<T>): Promise<T> {
     const ended = this.#link.closed.then(() => {
-      throw new KonorError('KONOR_LINK_UNREACHABLE', 'the link ended before the node had told what it runs')
+      throw new KonorError('KONOR_LINK_UNREACHABLE', 'the link closed before the node reported its revisions')
     })
     return Promise.race([work, ended])
   }

@@ -215,7 +215,7 @@ export class ClusterGossip implements LinkMembership {
       case 'MEMBER_CONFLICT':
         return this.#options.logger.warn(
           { member: event.id, node: this.roster.nodeOf(event.id), reason: event.reason },
-          'gossip: a member contradicts what is known of it',
+          'gossip: conflicting information about a member',
         )
       case 'SELF_REFUTED':
         this.counts.refutations++

@@ -14,7 +14,7 @@ test('a wildcard, however it is written, is told as the host of --advertise, and
 })
 
 test('an address that is not bound is not advertised', async t => {
-  const refusal = { code: 'KONOR_GOSSIP_ADDRESS', message: /nobody reaches 0\.0\.0\.0:7602 at fd00::1/ }
+  const refusal = { code: 'KONOR_GOSSIP_ADDRESS', message: /0\.0\.0\.0:7602 is not reachable at fd00::1/ }
   await t.throwsAsync(gossipAddresses('0.0.0.0:7602', '[fd00::1]:7601'), refusal)
   t.deepEqual(await gossipAddresses('0.0.0.0:7602', 'localhost:7601'), {
     bind: '0.0.0.0:7602',

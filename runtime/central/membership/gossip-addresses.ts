@@ -41,14 +41,14 @@ export async function gossipAddresses(
   if (advertised === undefined || port === 0)
     throw new KonorError(
       'KONOR_GOSSIP_ADDRESS',
-      `agents cannot send to ${bind}: say with --advertise where they reach this machine, and give gossip a port`,
+      `agents cannot send gossip to ${bind}: set --advertise to a reachable address of this machine, and use a fixed gossip port`,
     )
   const name = parseLinkAddress(advertised).host
   const host = await addressOf(name, isIPv6(place.host) ? 0 : 4, machine)
   if (isIPv6(host) && !isIPv6(place.host))
     throw new KonorError(
       'KONOR_GOSSIP_ADDRESS',
-      `nobody reaches ${bind} at ${host}: bind [::]:${port}, which takes IPv4 too, or advertise an IPv4 address`,
+      `${bind} is not reachable at ${host}: bind [::]:${port}, which also accepts IPv4, or advertise an IPv4 address`,
     )
   return { bind, advertise: formatGossipAddress({ host, port }) }
 }
@@ -59,7 +59,7 @@ async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Pro
   const address = await machine.resolve(name, family).catch((cause: unknown) => {
     throw new KonorError(
       'KONOR_GOSSIP_ADDRESS',
-      `the name ${name} of --advertise has no address: give one, or make the name resolvable`,
+      `cannot resolve the --advertise host ${name}: fix its DNS record, or use an IP address`,
       { cause },
     )
   })

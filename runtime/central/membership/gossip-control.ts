@@ -22,7 +22,7 @@ export function gossipControl({
 }: GossipControlOptions): Pick<Control, 'gossip' | 'rotateGossipKey'> {
   const parts = () => {
     if (gossip !== undefined && rotation !== undefined) return { gossip, rotation }
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', 'this central takes no part in gossip')
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', 'gossip is not enabled on this central')
   }
   const view = () => gossipView({ leader, ...parts() })
   return {

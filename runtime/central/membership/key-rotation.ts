@@ -101,11 +101,13 @@ export class KeyRotation {
     if (missing.length > 0)
       logger.warn(
         { generation, phase, missing: named, count: missing.length },
-        'a rotation of the gossip key goes on without members that are silent',
+        'continuing the gossip key rotation without unresponsive members',
       )
     const input = inputOf(SYSTEM, 'advance-keyring', { generation, phase, missing: named })
     this.#submit(
-      leader.submit(() => ({ input })).then(() => logger.info({ generation, phase }, 'gossip keys moved on')),
+      leader
+        .submit(() => ({ input }))
+        .then(() => logger.info({ generation, phase }, 'gossip key rotation advanced')),
     )
   }
 
@@ -114,7 +116,7 @@ export class KeyRotation {
     this.#busy = true
     recorded
       .catch((thrown: unknown) =>
-        this.#options.logger.warn({ err: thrown }, 'the rotation of the gossip key could not be recorded'),
+        this.#options.logger.warn({ err: thrown }, 'could not record the gossip key rotation'),
       )
       .finally(() => (this.#busy = false))
   }

@@ -56,8 +56,7 @@ export function startUpkeep(options: UpkeepOptions): Upkeep {
         if (options.leads?.() !== false) sweptSeq = await tidy(options, sweptSeq, between)
       })
       .catch((err: unknown) => {
-        if (!(err instanceof Stopped))
-          logger.warn({ err }, 'the upkeep of the journal failed; it is tried again')
+        if (!(err instanceof Stopped)) logger.warn({ err }, 'journal maintenance failed; will retry')
       })
     return underWay
   }
@@ -92,7 +91,7 @@ async function tidy(
   const { removed, removedBytes } = await sweepBlobs(history, anchorSeq, between)
   logger.info(
     { upToSeq: anchorSeq, blobs: removed, removedBytes },
-    'dropped history that is older than what is kept',
+    'deleted history older than the retention period',
   )
   return anchorSeq
 }
@@ -146,7 +145,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
     // Its own record does not make another one due.
     lastSeq = seq + 1
     lastAtMs = timeMs
-    logger.info({ seq, sizeBytes: bytes.length }, 'took a checkpoint')
+    logger.info({ seq, sizeBytes: bytes.length }, 'created a checkpoint')
   }
   const isDue = (): boolean => {
     const { seq, timeMs } = state.position
@@ -156,7 +155,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
     if (underWay !== undefined || !isDue()) return
     underWay = take()
       .catch((cause: unknown) =>
-        logger.warn({ err: cause }, 'a checkpoint failed; the next one will be tried'),
+        logger.warn({ err: cause }, 'checkpoint failed; will retry at the next interval'),
       )
       .finally(() => {
         underWay = undefined

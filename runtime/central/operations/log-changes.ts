@@ -62,8 +62,8 @@ function isOf(wanted: string): (output: Output) => boolean {
 function logAsked(asked: Asked, logger: Logger): void {
   const { actor: by, action, resource: what, outcome, code, trace: traceId, message, detail } = asked
   const fields = { by, action, what, why: message ?? detail.reason, outcome, code, traceId }
-  if (outcome === 'refused') logger.warn(fields, 'a change was refused')
-  else logger.info(fields, action === 'config.reveal' ? 'sealed values were shown' : 'a change was made')
+  if (outcome === 'refused') logger.warn(fields, 'a change was rejected')
+  else logger.info(fields, action === 'config.reveal' ? 'sealed values were revealed' : 'a change was made')
 }
 
 /** `asked` is missing where the job began under an earlier leader. */

@@ -57,7 +57,7 @@ export function watchOperations(
 function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
   const { dataDir, clock, logger, backupAgeMsMax = BACKUP_AGE_MS_MAX } = options
   const lastMs = lastBackupMs(dataDir)
-  logger.info({ at: lastMs === undefined ? 'not known' : isoTime(lastMs) }, 'the last backup')
+  logger.info({ at: lastMs === undefined ? 'unknown' : isoTime(lastMs) }, 'last backup')
   metrics.onScrape(() => {
     const atMs = lastBackupMs(dataDir)
     metrics.set('konor_backup_known', {}, atMs === undefined ? 0 : 1)
@@ -67,12 +67,12 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
   })
   return {
     kind: 'old-backup',
-    whyOver: 'no old backup is the last known one any more',
+    whyOver: 'the last known backup is no longer overdue',
     look() {
       const atMs = lastBackupMs(dataDir)
       if (atMs === undefined || clock.wallMs() - atMs <= backupAgeMsMax) return []
       const at = isoTime(atMs)
-      const summary = `the last backup that central knows of was made at ${at}: konor backup FILE`
+      const summary = `the last known backup is from ${at}: create a new one with konor backup FILE`
       return [{ subject: CLUSTER, summary, evidence: { at, ageMsMax: backupAgeMsMax } }]
     },
   }
@@ -97,13 +97,13 @@ function watchCertificate(served: () => Life, clock: Clock, metrics: Metrics): C
   })
   return {
     kind: 'expiring-certificate',
-    whyOver: 'the central that leads serves a certificate that lasts',
+    whyOver: "the leader's TLS certificate is no longer close to expiry",
     look() {
       const { fromMs, untilMs } = served()
       const { withinMs, withinShare } = CERTIFICATE_ENDS
       if (untilMs - clock.wallMs() > Math.min(withinMs, (untilMs - fromMs) * withinShare)) return []
       const until = isoTime(untilMs)
-      const summary = `the central that leads serves a certificate that is valid until ${until}: renew the files of --tls-cert and --tls-key`
+      const summary = `the leader's TLS certificate is valid only until ${until}: renew the --tls-cert and --tls-key files`
       return [{ subject: CLUSTER, summary, evidence: { until } }]
     },
   }
@@ -120,7 +120,7 @@ function watchDisk(look: () => DiskSpace | undefined, metrics: Metrics): Conditi
   })
   return {
     kind: 'low-disk',
-    whyOver: 'the central that leads has room on its disk',
+    whyOver: 'the leader has enough free disk space',
     look() {
       const space = look()
       if (space === undefined) return undefined
@@ -128,7 +128,7 @@ function watchDisk(look: () => DiskSpace | undefined, metrics: Metrics): Conditi
       const lowBytes = Math.min(DISK_LOW.belowBytes, sizeBytes * DISK_LOW.belowShare)
       if (freeBytes >= lowBytes) return freeBytes >= lowBytes * DISK_ROOM_FACTOR ? [] : undefined
       const [free, size] = [freeBytes, sizeBytes].map(bytes => Math.floor(bytes / MEBIBYTE))
-      const summary = `the disk with the data directory of the central that leads is down to ${free} of ${size} MiB free: make room`
+      const summary = `the leader's data disk has only ${free} of ${size} MiB free: free up space`
       return [{ subject: CLUSTER, summary, severity: 'critical', evidence: { freeBytes, sizeBytes } }]
     },
   }

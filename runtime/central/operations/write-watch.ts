@@ -54,7 +54,7 @@ export class WriteWatch {
 
   check(): HealthCheck {
     const refusal = this.#refusal
-    const detail = refusal === undefined ? 'takes writes' : `takes no writes: ${refusal.message}`
+    const detail = refusal === undefined ? 'accepting writes' : `not accepting writes: ${refusal.message}`
     return { name: 'journal', ok: refusal === undefined, detail }
   }
 

@@ -31,7 +31,7 @@ export function createActorReads(
           ? { state: leader.view, position: leader.position }
           : await past.at(atSeq, signal)
       const record = state.get(address as Address)
-      const why = atSeq === undefined ? undefined : `at ${atSeq} it was not there`
+      const why = atSeq === undefined ? undefined : `it did not exist at sequence number ${atSeq}`
       if (record === undefined) throw notFound('actor', address, why)
       return actorAt(record, position)
     },

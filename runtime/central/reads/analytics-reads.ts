@@ -207,11 +207,11 @@ function rangeOf({ resolution, fromMs, toMs }: HealthRange, nowMs: number) {
   const until = toMs ?? nowMs
   const from = fromMs ?? until - HISTORY_STRETCHES_DEFAULT * lengthMs
   if (from > until)
-    throw new KonorError('KONOR_ENGINE_INVALID', 'the range ends before it begins: `from` comes before `to`')
+    throw new KonorError('KONOR_ENGINE_INVALID', 'invalid time range: `from` must not be later than `to`')
   if ((until - from) / lengthMs > HISTORY_STRETCHES_MAX)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `the range has more than ${HISTORY_STRETCHES_MAX} stretches of ${resolution}: ask for less, or coarser`,
+      `the time range has more than ${HISTORY_STRETCHES_MAX} buckets of ${resolution}: use a shorter range or a coarser resolution`,
     )
   return { resolution, fromMs: from, toMs: until }
 }

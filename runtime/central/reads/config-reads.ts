@@ -40,7 +40,7 @@ export function createConfigReads(
       // Both are asked for before anything is awaited: a later version may push this one out meanwhile.
       const [entries, versions] = await Promise.all([blobs.get(entry.digest), blobs.get(entry.versions)])
       const value = Object.hasOwn(entries, key) ? entries[key] : undefined
-      if (value === undefined) throw notFound('key', `${key} in ${path}`, `at version ${entry.version}`)
+      if (value === undefined) throw notFound('key', `${key} in ${path}`, `checked version ${entry.version}`)
       const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
       const changed = changeOf(set, changedAt)
       const atMs = Date.parse(changed.updatedAt)
@@ -234,14 +234,14 @@ function configSetAt(view: StateView, path: string): ConfigSetContext {
 function versionAt(set: ConfigSetContext, version = set.head.version): VersionEntry {
   const { path, head, versions } = set
   if (version < 1 || version > head.version) {
-    throw notFound('version', `${version} of ${path}`, `its head is version ${head.version}`)
+    throw notFound('version', `${version} of ${path}`, `the latest version is ${head.version}`)
   }
   const found = versions.find(one => one.version === version)
   if (found === undefined) {
     const oldest = versions.at(-1)?.version ?? head.version
     throw new KonorError(
       'KONOR_ENGINE_COMPACTED',
-      `version ${version} of ${path} is no longer kept; the oldest one that is, is ${oldest}`,
+      `version ${version} of ${path} is no longer retained: the oldest available version is ${oldest}`,
       { details: { path, version, oldest } },
     )
   }

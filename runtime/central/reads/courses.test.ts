@@ -117,7 +117,7 @@ test('a course whose records are gone says so', async t => {
     },
   })
   const { unknown = '', waves } = await reads.course('web', 2, {})
-  t.regex(unknown, /no longer holds/)
+  t.regex(unknown, /no longer contains/)
   t.deepEqual(waves, [])
   await t.throwsAsync(reads.course('web', 9, {}), { code: 'KONOR_ENGINE_NOT_FOUND' })
 })

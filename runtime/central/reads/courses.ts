@@ -61,7 +61,7 @@ export class Courses {
     const firstSeq = firstSeqOf(leader.view, group, listed)
     if (firstSeq === undefined) return nothing(NO_BEGINNING)
     const wantedSeq = Math.min(query.atSeq ?? Infinity, leader.position.seq)
-    if (wantedSeq < firstSeq) return nothing('it had not begun by then')
+    if (wantedSeq < firstSeq) return nothing('the rollout had not started at that point')
     const toSeq = Math.min(wantedSeq, firstSeq + COURSE_RECORDS_MAX)
     try {
       const reading = await this.#reading(group, revision, firstSeq, signal)
@@ -78,7 +78,7 @@ export class Courses {
       }
     } catch (thrown) {
       if (isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED'))
-        return nothing('the journal no longer holds the records of that time')
+        return nothing('the journal no longer contains the records of this rollout')
       if (isKonorError(thrown, 'KONOR_REPLAY_TOO_LONG')) return nothing(thrown.message)
       throw thrown
     }
@@ -121,8 +121,8 @@ export class Courses {
   }
 }
 
-const NO_BEGINNING = 'the journal does not say in which record it began'
-const TOO_LONG = `only its first ${COURSE_RECORDS_MAX.toLocaleString('en')} records are read`
+const NO_BEGINNING = 'the start of this rollout is not recorded in the journal'
+const TOO_LONG = `the timeline covers only the first ${COURSE_RECORDS_MAX.toLocaleString('en')} records`
 
 /** The record in which the rollout of a revision began. */
 function firstSeqOf(view: StateView, group: string, listed: GroupRevision): number | undefined {

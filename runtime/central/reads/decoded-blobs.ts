@@ -56,7 +56,7 @@ export class DecodedBlobs {
     if (bytes === undefined) {
       throw new KonorError(
         'KONOR_JOURNAL_CORRUPT',
-        `the blob ${digest} that the state names is not in the journal`,
+        `the state references blob ${digest}, which is missing from the journal`,
         {
           details: { digest },
         },

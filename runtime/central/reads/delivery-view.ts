@@ -3,7 +3,7 @@ import { isOnlyCommitted } from '../../../actors/vocabulary/delivery.ts'
 import type { DeploymentView } from '../../control/deployment-views.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 
-const UNWATCHED = 'Whether anything has applied it is not known.'
+const UNWATCHED = 'Central cannot see whether the commit was applied to a cluster.'
 
 export function deliveryField({
   delivery,
@@ -24,5 +24,5 @@ export function deliveryField({
 /** What Argo CD said last, to stand behind the sentence on an apply that is under way. */
 export function argoWaitText({ delivery, task }: StackContext): string {
   const message = task?.do === 'apply' && task.isAssigned ? delivery?.argocd?.message : undefined
-  return message === undefined ? '' : `; last seen in Argo CD: ${message}`
+  return message === undefined ? '' : `. Last Argo CD status: ${message}`
 }

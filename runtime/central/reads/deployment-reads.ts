@@ -47,7 +47,7 @@ import { runnerWait } from './runner-wait.ts'
 import { pageOf } from './page-of.ts'
 import { behindOf } from './upgrade-words.ts'
 
-const PAST_CONFLICT = 'goes on once that is taken back, and otherwise offers to overwrite it, at the gate'
+const PAST_CONFLICT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
 
 export function createDeploymentReads(standing: PositionedState, blobs: DecodedBlobs): DeploymentReads {
@@ -75,7 +75,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     },
     offer(name, keep = () => true) {
       const [found] = catalogOf(standing.view, one => one === name && keep(one))
-      if (found === undefined) throw notFound('offer', name, 'konor get catalog lists those for your teams')
+      if (found === undefined) throw notFound('offer', name, "list your teams' offers with konor get catalog")
       return found
     },
     deployment: async path => viewOf(stackAt(path)),
@@ -91,13 +91,13 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     },
     async deploymentPlan(path) {
       const { plan } = contextOf(stackAt(path))
-      if (plan === null) throw notFound('plan', `of ${path}`, 'none is made yet')
+      if (plan === null) throw notFound('plan', `of ${path}`, 'no plan has been created yet')
       const { counts, changes, text, notes } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
       return { path, digest: plan.digest, counts, changes, text, ...(notes && { notes }) }
     },
     async jobLog(id) {
       const record = standing.view.get(jobAddress(id))
-      if (record === undefined) throw notFound('job', id, 'or it ended long ago and is in the audit only')
+      if (record === undefined) throw notFound('job', id, 'older jobs appear only in the audit log')
       const parts = (contextOf(record).logs ?? []).map(async ({ digest, ...part }) => ({
         ...part,
         lines: (await blobs.get(digest))['lines'] as readonly string[],
@@ -113,7 +113,7 @@ export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], 
     const ended = stackOutcomes.find(one => one.path === path)
     const record = ended === undefined ? view.get(stackAddress(path)) : undefined
     const condition = record && conditionOf(view, record)
-    const reason = ended?.reason ?? (condition?.waitsFor && `waits for ${condition.waitsFor}`)
+    const reason = ended?.reason ?? (condition?.waitsFor && `waiting for ${condition.waitsFor}`)
     const rollout = ended?.rollout ?? undefined
     const state = ended?.outcome ?? (condition?.needsPerson === true ? 'paused' : 'running')
     const attempts = logs.filter(part => part.path === path && part.step === 'plan').length
@@ -162,30 +162,28 @@ export function conditionOf(
     if (hold !== undefined)
       return { state, waitsFor: holdText(hold), needsPerson: isHeldByPerson(view, hold) }
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
-    if (frozen)
-      return { state, waitsFor: `konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
+    if (frozen) return { state, waitsFor: `konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
     const { text, needsPerson } = runnerWait(view, stack)
     return { state, waitsFor: text + argoWaitText(stack), needsPerson }
   }
   if (isDue(view, stack)) {
     const hold = holdOf(view, path, stack.declared)
-    const waitsFor = `${hold ? holdText(hold) : turnText(view, stack)}: an output that it refers to has changed, so it is planned anew`
+    const waitsFor = `${hold ? holdText(hold) : turnText(view, stack)}: a referenced output changed, so the deployment needs a new plan`
     return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
   }
   if (trouble === null) return { state: restingState(stack), needsPerson: false }
-  const mends = `puts it right${isOutdated(view, stack) ? ', and follows an output that has changed' : ''}`
-  const next = { drifted: mends, conflict: PAST_CONFLICT, failed: 'plans anew', stopped: 'plans anew' }[
-    trouble.is
-  ]
-  const retry = advisesFlag(trouble.reason) ? '' : `; konor rollout retry ${path} ${next}`
-  const waitsFor = `a person: ${trouble.reason}${retry}`
+  const mends = `To repair the drift${isOutdated(view, stack) ? ' and apply a changed output' : ''}, run`
+  const again = 'To plan again, run'
+  const next = { drifted: mends, conflict: PAST_CONFLICT, failed: again, stopped: again }[trouble.is]
+  const retry = advisesFlag(trouble.reason) ? '' : `. ${next} konor rollout retry ${path}`
+  const waitsFor = `manual action: ${retry === '' ? trouble.reason : trouble.reason.replace(/\.$/, '')}${retry}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
 }
 
 /** The look is no task, so nothing else would name a runner that is away. */
 function turnText(view: StateView, { declared, runner }: StackContext): string {
   const isLookedAt = lookEveryMs(view, declared.spec.uses) !== undefined
-  return `its turn${isLookedAt && runner !== null ? `, and a look for drift on ${runner.node}` : ''}`
+  return `its turn${isLookedAt && runner !== null ? ` and a drift check on ${runner.node}` : ''}`
 }
 
 /** Whether the wait ends, however far along the graph, at a deployment that no runner is about to work on. */
@@ -296,7 +294,9 @@ function looksOf(
   return {
     ...(lastMs > 0 && { lookedAt: isoTime(lastMs) }),
     ...(nextMs !== undefined && { nextLookAt: isoTime(nextMs) }),
-    ...(failed && { unlooked: `could not look for drift since ${isoTime(failed.sinceMs)}: ${failed.why}` }),
+    ...(failed && {
+      unlooked: `drift checks have been failing since ${isoTime(failed.sinceMs)}: ${failed.why}`,
+    }),
   }
 }
 
@@ -306,8 +306,8 @@ export function isHeldIn(view: StateView, state: DeploymentState, stack: StackCo
 
 export function heldText({ path, declared, applied }: StackContext): string {
   return applied?.digest === declared.digest
-    ? `an output that it refers to has changed, and the plan for that was aborted: konor rollout retry ${path} tries it again`
-    : `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
+    ? `a referenced output changed, but the resulting plan was aborted. To try again, run konor rollout retry ${path}`
+    : `the latest change was aborted, so the previous configuration is still running. To try again, run konor rollout retry ${path}. To discard the change, run konor rollout undo ${path}`
 }
 
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
@@ -324,28 +324,30 @@ function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
 function unknownText({ path, doubts, plan, runner, order, next }: StackContext): string {
   const what =
     doubts.length > 0
-      ? `the apply on ${runner?.node} was cut off, and nobody knows whether this happened: ${changesText(doubts)}`
-      : `${runner?.node} went away in the middle of an apply, which may still run; it was to ${plan && planText(plan)}`
+      ? `the apply on ${runner?.node} was interrupted, and the result of these changes is unknown: ${changesText(doubts)}`
+      : `${runner?.node} became unreachable during an apply, which may still be running. The plan was to ${plan && planText(plan)}`
   const verb = order === null ? 'retry' : 'promote'
-  const does = (next ?? order)?.isForgetting ? `goes on, and ${forgettingText(path)}` : 'plans anew'
-  return `a person who looks: ${what}. Take away by hand what is half made; then konor rollout ${verb} ${path} ${does}`
+  const does = (next ?? order)?.isForgetting ? `. Note: ${forgettingText(path)}` : ' to plan again'
+  return `manual inspection: ${what}. Remove any partly created resources, then run konor rollout ${verb} ${path}${does}`
 }
 
 function gateText(view: StateView, stack: StackContext): string {
   const { path, plan } = stack
-  if (plan === null) return 'a publisher'
+  if (plan === null) return 'approval by a publisher'
   const losses = plan.counts.replace + plan.counts.destroy
   const needed = approvalsAt(view, path)
   const given = approvalsGiven(view, stack, plan.approvals)
   const who =
-    needed === 0 ? 'a publisher' : `approval ${given + 1} of ${needed}, by a publisher who did not order it`
+    needed === 0
+      ? 'approval by a publisher'
+      : `approval ${given + 1} of ${needed}, by a publisher other than the requester`
   if (stack.order?.isForgetting)
-    return `${who}: ${forgettingText(path)}; konor rollout promote ${path} goes on`
+    return `${who}: ${forgettingText(path)}. To approve, run konor rollout promote ${path}`
   const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
   const holds = (plan.notes ?? []).filter(note => note.needsApproval).slice(0, 3)
   const why = holds.map(({ text }) => `. ${text.replace(/\.$/, '')}`).join('')
-  const nothing = stack.order?.to === 'push' ? 'replace the engine state' : 'change no resource'
-  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${reachText(view, stack)}${why}; konor rollout promote ${path} goes on`
+  const nothing = stack.order?.to === 'push' ? 'replace the engine state' : 'change no resources'
+  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${reachText(view, stack)}${why}. To approve, run konor rollout promote ${path}`
 }
 
 /** Where a plan comes from, and whom a loss would concern. */
@@ -353,8 +355,8 @@ function reachText(view: StateView, { path, order, applied, plan }: StackContext
   const isFollowing = order?.digest === applied?.digest && order?.given !== applied?.given
   const users =
     plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? usersOf(view, path).length : 0
-  const used = `; its outputs are used by ${users}, which konor get dependencies ${path} shows`
-  return `${isFollowing ? ', and an output that it refers to has changed' : ''}${users === 0 ? '' : used}`
+  const used = `. ${users === 1 ? '1 deployment uses' : `${users} deployments use`} its outputs (see konor get dependencies ${path})`
+  return `${isFollowing ? '. A referenced output changed' : ''}${users === 0 ? '' : used}`
 }
 
 /** What an order changes that no engine's plan shows. */
@@ -365,6 +367,6 @@ function orderChanges({ order, applied }: StackContext): string {
   )
   const shown = fields.map(field => `${field} ${JSON.stringify(order.spec[field] ?? null).slice(0, 200)}`)
   if (order.offer.version !== applied.offer.version)
-    shown.unshift(`version ${order.offer.version} of ${order.spec.uses} in place of ${applied.offer.version}`)
-  return shown.length === 0 ? '' : `, ordered now: ${shown.join(', ')}`
+    shown.unshift(`version ${order.offer.version} of ${order.spec.uses} instead of ${applied.offer.version}`)
+  return shown.length === 0 ? '' : `. Requested settings: ${shown.join(', ')}`
 }

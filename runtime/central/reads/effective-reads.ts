@@ -86,7 +86,7 @@ function revisionAt(group: GroupContext, revision: number): GroupRevision {
   }
   throw new KonorError(
     'KONOR_ENGINE_COMPACTED',
-    `revision ${revision} of group ${group.name} is no longer kept; the oldest one that is, is ${oldest}`,
+    `revision ${revision} of group ${group.name} is no longer retained: the oldest available revision is ${oldest}`,
     { details: { group: group.name, revision, oldest } },
   )
 }

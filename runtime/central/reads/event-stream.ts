@@ -263,7 +263,7 @@ class EventInbox {
 function slow(eventsMax: number): KonorError {
   return new KonorError(
     'KONOR_ENGINE_SLOW_CONSUMER',
-    `more than ${eventsMax} events wait for this reader: resume from the last event id`,
+    `this client is more than ${eventsMax} events behind: resume from the last event ID`,
     { details: { bound: 'STREAM_EVENTS_MAX', max: eventsMax } },
   )
 }

@@ -71,13 +71,16 @@ test('a rollout that cannot reach its quorum says so at once, and who is absent 
   const gone = ['n3', 'n4', 'n5', 'n6', 'n7']
   for (const node of gone) await cluster.tellNode(node, { type: 'LIVENESS', to: 'offline' })
   await cluster.apply('g')
-  t.regex(reads.group('g').rollout?.waitsFor ?? '', /^needs 3, 2 are live, 5 are gone: start .*abort g/)
+  t.regex(
+    reads.group('g').rollout?.waitsFor ?? '',
+    /^the policy requires 3 nodes: 2 are live, 5 are offline\. Start .*abort g/,
+  )
   await cluster.tellNode('n3', { type: 'LIVENESS', to: 'alive' })
   await cluster.report('n1', 'g', 1, 'applied')
-  t.is(reads.group('g').rollout?.waitsFor, 'needs 3 that have applied it, 1 has')
+  t.is(reads.group('g').rollout?.waitsFor, 'applied on 1 of 3 required nodes')
   for (const node of gone.slice(1))
     await cluster.leader.do({ instructions: [tell(subscriptionAddress('g', node), { type: 'ABSENT' })] })
-  t.is(reads.group('g').rollout?.waitsFor, 'needs 2 that have applied it, 1 has')
+  t.is(reads.group('g').rollout?.waitsFor, 'applied on 1 of 2 required nodes')
   await cluster.report('n2', 'g', 1, 'applied')
   t.like(reads.group('g'), { state: 'steady', committed: { revision: 1 } })
   t.deepEqual(reads.group('g').counts, { nodes: 7, live: 3, has: 2, applied: 2, programs: 2, absent: 4 })

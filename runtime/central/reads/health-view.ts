@@ -22,14 +22,14 @@ export function healthView(
     {
       name: 'cluster',
       ok: cluster?.id === clusterId,
-      detail: cluster === undefined ? 'the journal holds no cluster yet' : `cluster ${cluster.id}`,
+      detail: cluster === undefined ? 'the cluster is not initialized yet' : `cluster ${cluster.id}`,
     },
     {
       name: 'leader',
       ok: position.epoch > 0,
-      detail: position.epoch > 0 ? `epoch ${position.epoch}` : 'nobody has led yet',
+      detail: position.epoch > 0 ? `epoch ${position.epoch}` : 'no leader has been elected yet',
     },
-    { name: 'state', ok: position.seq > 0, detail: `folded up to ${indexText(position)}` },
+    { name: 'state', ok: position.seq > 0, detail: `journal applied up to ${indexText(position)}` },
     // Ready all the same: it answers reads, which is what it was started for.
     ...(looking === undefined ? [] : [{ name: 'role', ok: true, detail: looking }]),
   ]

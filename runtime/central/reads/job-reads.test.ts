@@ -69,7 +69,7 @@ test('a queued job says what it waits for', async t => {
   const second = await cluster.apply('g')
   const queued = cluster.reads.job(second)
   t.like(queued, { state: 'queued', blockedBy: { job: first, group: 'g' } })
-  t.true(queued.reason?.startsWith(`waits for the lock group/g, held by job ${first}, which `))
+  t.true(queued.reason?.startsWith(`waiting for the lock group/g, held by job ${first}, which `))
   t.is(queued.plan.steps[0]?.state, 'pending')
   t.deepEqual(queued.groups, [{ group: 'g', revision: null, outcome: 'pending' }])
   await cluster.leader.do({
@@ -82,8 +82,8 @@ test('a queued job says what it waits for', async t => {
   t.true(cluster.reads.frozen())
   const frozen = cluster.reads.job(await cluster.apply('h'))
   t.is(frozen.state, 'queued')
-  t.regex(frozen.reason ?? '', /^frozen since .* UTC, by key\/admin: goes on after konor thaw$/)
-  t.is(cluster.reads.group('h').frozen, `job ${frozen.id} waits, ${frozen.reason}`)
+  t.regex(frozen.reason ?? '', /^frozen since .* UTC by key\/admin \(to continue, run konor thaw\)$/)
+  t.is(cluster.reads.group('h').frozen, `job ${frozen.id} is waiting: ${frozen.reason}`)
 })
 
 test('a paused rollout pauses its job and its step', async t => {

@@ -34,7 +34,8 @@ export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): Jo
       ),
     async jobPlan(id) {
       const { plan } = contextOf(jobRecord(leader, id))
-      if (plan === null) throw notFound('plan', `of job ${id}`, 'it was not compiled, or needs none')
+      if (plan === null)
+        throw notFound('plan', `of job ${id}`, 'the plan was not compiled, or the job needs none')
       return { digest: plan.digest, plan: await blobs.get(plan.blob) }
     },
   }
@@ -63,7 +64,7 @@ function jobRecord(
 ): ActorRecord<'job'> {
   const record = view.get(jobAddress(id))
   if (record === undefined || keep?.(contextOf(record)) === false)
-    throw notFound('job', id, 'or it ended long ago and is in the audit only')
+    throw notFound('job', id, 'older jobs appear only in the audit log')
   return record
 }
 

@@ -90,14 +90,14 @@ function warningFor(view: StateView, name: string): string | undefined {
   const { toldAtMs, issuedAtMs = 0 } = (record && contextOf(record)) ?? {}
   if (toldAtMs === undefined || toldAtMs >= issuedAtMs) return undefined
   const day = (ms: number): string => isoTime(ms).slice(0, 10)
-  return `The identity provider does not tell your groups any more: your teams are those of ${day(toldAtMs)}, and end on ${day(toldAtMs + UNTOLD_MS)}. Whoever keeps it can let it send only groups that are assigned to the application, or app roles.`
+  return `The identity provider no longer includes your groups in its tokens. Your team memberships date from ${day(toldAtMs)} and expire on ${day(toldAtMs + UNTOLD_MS)}. Its administrator can configure it to send only the groups that are assigned to the application, or use app roles.`
 }
 
 /** As `principalOfPerson`, of somebody as a token tells of them. Throws when they were locked out. */
 export function principalOfVouched(view: StateView, vouched: Vouched): Admitted | undefined {
   const { name, record } = recognise(view, vouched)
   if (record === undefined || !isIn(record, 'locked')) return principalOfPerson(view, name)
-  const message = `${record.address} was locked out; an admin lets them in again: konor key allow ${record.address}`
+  const message = `${record.address} is locked out. An admin can restore access with: konor key allow ${record.address}`
   throw new KonorError('KONOR_API_LOCKED_OUT', message)
 }
 

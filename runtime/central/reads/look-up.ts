@@ -7,7 +7,7 @@ import type { Liveness } from '../../control/views.ts'
  * known.
  */
 export function notFound(what: string, name: string, why?: string): KonorError {
-  const message = why === undefined ? `there is no ${what} ${name}` : `there is no ${what} ${name}: ${why}`
+  const message = why === undefined ? `${what} ${name} not found` : `${what} ${name} not found: ${why}`
   return new KonorError('KONOR_ENGINE_NOT_FOUND', message, { details: { what, name } })
 }
 

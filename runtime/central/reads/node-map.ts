@@ -50,10 +50,10 @@ export function nodeMap(
     asked ??
     (labels.has('zone') && nodes.length > FEW_NODES ? 'zone' : group === undefined ? 'group' : 'nothing')
   const titleOf = ({ node, group: own }: Placed): string => {
-    if (by === 'group') return own ?? 'in no group'
+    if (by === 'group') return own ?? 'no group'
     // A label of the fleet's own is meant, where it has one of these names.
     if (labels.has(by)) return Object.hasOwn(node.labels, by) ? (node.labels[by] ?? '') : `no ${by}`
-    if (by === 'version') return node.version === '' ? 'version not known' : node.version
+    if (by === 'version') return node.version === '' ? 'unknown version' : node.version
     if (by !== 'revision' || group === undefined) return by === 'nothing' ? 'all nodes' : `no ${by}`
     const active = contextAt(view, subscriptionAddress(group, node.name))?.active ?? null
     return active === null ? 'no revision' : `revision ${active}`

@@ -53,7 +53,7 @@ function cursorOf(key: string): string {
 function keyIn(cursor: string): string {
   const key = Buffer.from(cursor.slice(0, CURSOR_CHARS_MAX), 'base64url').toString('utf8')
   if (cursorOf(key) === cursor) return key
-  throw new KonorError('KONOR_ENGINE_INVALID', 'the cursor is not one that a list gave: begin without one')
+  throw new KonorError('KONOR_ENGINE_INVALID', 'the cursor is invalid: omit it to start from the first page')
 }
 
 /** A number as a key that sorts as text the way the numbers do. */

@@ -84,7 +84,7 @@ export class PastStates {
   async #replay(seq: number, signal: AbortSignal): Promise<Replay> {
     await this.#turn()
     try {
-      if (signal.aborted) throw new KonorError('KONOR_REPLAY_STOPPED', 'nobody waits for it any more')
+      if (signal.aborted) throw new KonorError('KONOR_REPLAY_STOPPED', 'the client cancelled the replay')
       const footholds = new Set(FOOTHOLDS.map(before => seq - before))
       const onStep = (replay: Replay): void => {
         if (footholds.has(replay.position.seq)) this.#keep(replay.fork())
@@ -104,13 +104,9 @@ export class PastStates {
   async #turn(): Promise<void> {
     if (this.#running >= REPLAYS_MAX) {
       if (this.#waiting.length >= PAST_WAITING_MAX) {
-        throw new KonorError(
-          'KONOR_REPLAY_BUSY',
-          `${PAST_WAITING_MAX} moments wait for their replay already`,
-          {
-            details: { bound: PAST_WAITING_MAX },
-          },
-        )
+        throw new KonorError('KONOR_REPLAY_BUSY', `${PAST_WAITING_MAX} replays are already queued`, {
+          details: { bound: PAST_WAITING_MAX },
+        })
       }
       return new Promise<void>(resolve => void this.#waiting.push(resolve))
     }
@@ -176,7 +172,7 @@ export class ReplayRoom {
   /** The state after record `seq`. Throws as `openReplay`, and `KONOR_REPLAY_BUSY`, `KONOR_REPLAY_STOPPED`. */
   async stateAt(seq: number, { signal, from, onStep }: ReplayWish = {}): Promise<Replay> {
     if (this.#underWay >= REPLAYS_MAX) {
-      throw new KonorError('KONOR_REPLAY_BUSY', `${REPLAYS_MAX} replays are under way already`, {
+      throw new KonorError('KONOR_REPLAY_BUSY', `${REPLAYS_MAX} replays are already running`, {
         details: { bound: REPLAYS_MAX },
       })
     }
@@ -202,8 +198,7 @@ export function slicedPace(clock: Clock, signal?: AbortSignal): Pace {
     since = clock.monotonicMs()
   }
   return () => {
-    if (signal?.aborted === true)
-      throw new KonorError('KONOR_REPLAY_STOPPED', 'the replay was stopped before its end')
+    if (signal?.aborted === true) throw new KonorError('KONOR_REPLAY_STOPPED', 'the replay was interrupted')
     return clock.monotonicMs() - since < SLICE_MS ? undefined : rest()
   }
 }

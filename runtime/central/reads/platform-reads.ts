@@ -46,14 +46,14 @@ export function createPlatformReads(standing: PositionedState): PlatformReads {
       rolesOf(standing.view, memberOf(team), false).filter(({ path }) => keep(path)),
     quota(path) {
       if (namespacePaths(standing.view).includes(path)) return quotaView(standing.view, path)
-      throw notFound('namespace', path, 'konor get quotas lists those that have a quota')
+      throw notFound('namespace', path, 'list the Namespaces that have a quota with konor get quotas')
     },
   }
 }
 
 export function refuseUnknownTeam(view: StateView, team: string): void {
   if (team !== EVERYONE && !teamsIn(view).includes(team))
-    throw notFound('team', team, 'no Team declares it, and no key is in it')
+    throw notFound('team', team, 'it has no Team resource and no API keys')
 }
 
 function quotaView(view: StateView, path: string): QuotaView {

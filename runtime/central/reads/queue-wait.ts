@@ -33,7 +33,7 @@ export function holderOf(view: StateView, { locks, held }: JobContext): string |
 export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWait | undefined {
   let wait = lockAwaited(view, record)
   if (wait === undefined) return undefined
-  let reason = `waits for the lock ${wait.resource}`
+  let reason = `waiting for the lock ${wait.resource}`
   for (let depth = 1; wait.holder !== undefined; depth++) {
     const holder: ActorRecord<'job'> = wait.holder
     const job = contextOf(holder)
@@ -45,11 +45,11 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
     const next: LockWait | undefined = depth < CHAIN_MAX ? lockAwaited(view, holder) : undefined
     if (next === undefined) {
       const { activity, command } = activityOf(view, holder, group)
-      const end = command === undefined ? 'the wait ends automatically' : `end the wait with: ${command}`
+      const end = command === undefined ? 'the wait ends automatically' : `to end the wait, run ${command}`
       const blockedBy = { job: job.id, group, ...(command !== undefined && { command }) }
-      return { reason: `${reason}, which ${activity}; ${end}`, blockedBy }
+      return { reason: `${reason}, which ${activity} (${end})`, blockedBy }
     }
-    reason += `, which waits for the lock ${next.resource}`
+    reason += `, which is waiting for the lock ${next.resource}`
     wait = next
   }
   return { reason }
@@ -86,6 +86,6 @@ function activityOf(
   const { candidate, committed } = contextOf(group)
   const revision = candidate?.revision ?? committed?.revision ?? 0
   const run = view.get(policyRunAddress(name, revision))
-  if (run !== undefined && awaitsPerson(run)) return { activity: 'waits for a promotion', command }
+  if (run !== undefined && awaitsPerson(run)) return { activity: 'is waiting for promotion', command }
   return { activity: `is rolling out revision ${revision}`, command }
 }

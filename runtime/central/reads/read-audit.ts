@@ -63,6 +63,6 @@ function timeIn(text: string | undefined, name: string): number | undefined {
   if (text === undefined) return undefined
   const wallMs = Date.parse(text)
   if (!Number.isNaN(wallMs)) return wallMs
-  const problem = `\`${name}\` is not a time: ${JSON.stringify(text.slice(0, 64))}; give ISO 8601, as 2025-01-31T12:00:00Z`
+  const problem = `\`${name}\` is not a valid time: ${JSON.stringify(text.slice(0, 64))}. Use ISO 8601, such as 2025-01-31T12:00:00Z`
   throw new KonorError('KONOR_ENGINE_INVALID', problem)
 }

@@ -22,6 +22,6 @@ test('a time lies between the record of its moment and the next, also after a cl
 })
 
 test('of the future, and of what is not kept, nothing is claimed', async t => {
-  await t.throwsAsync(momentIn([10], 9), { message: /the oldest record that is kept/ })
-  await t.throwsAsync(momentIn([10], 101), { message: /still to come/ })
+  await t.throwsAsync(momentIn([10], 9), { message: /the oldest retained record/ })
+  await t.throwsAsync(momentIn([10], 101), { message: /in the future/ })
 })

@@ -43,7 +43,7 @@ export async function readMoment(
   if (wallMs > nowMs)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `${isoTime(wallMs)} is still to come: at central it is ${isoTime(nowMs)}`,
+      `${isoTime(wallMs)} is in the future: central's clock shows ${isoTime(nowMs)}`,
     )
   const timeOf = async (seq: number): Promise<number> => {
     for await (const record of journal.read(seq, seq)) return record.wallMs
@@ -55,7 +55,7 @@ export async function readMoment(
   if (wallMs < firstMs)
     throw new KonorError(
       'KONOR_ENGINE_NOT_FOUND',
-      `nothing is known of ${isoTime(wallMs)}: the oldest record that is kept is of ${isoTime(firstMs)}`,
+      `no record exists for ${isoTime(wallMs)}: the oldest retained record is from ${isoTime(firstMs)}`,
     )
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2)

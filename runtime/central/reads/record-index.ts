@@ -27,14 +27,16 @@ export function outputIdText({ timeline, seq, k }: OutputId): string {
 /** The inverse of `indexText`; `KONOR_ENGINE_INVALID` for any other text. */
 export function parseIndex(text: string): RecordIndex {
   const [, timeline, seq] = INDEX.exec(text) ?? []
-  if (timeline === undefined) throw malformed('an index', text, 'TIMELINE-SEQ, as `Konor-Index` gives it')
+  if (timeline === undefined)
+    throw malformed('an index', text, 'expected TIMELINE-SEQ, as in the `Konor-Index` header')
   return { timeline: Number(timeline), seq: Number(seq) }
 }
 
 /** The inverse of `outputIdText`; `KONOR_ENGINE_INVALID` for any other text. */
 export function parseOutputId(text: string): OutputId {
   const [, timeline, seq, k] = OUTPUT_ID.exec(text) ?? []
-  if (timeline === undefined) throw malformed('an event id', text, 'TIMELINE-SEQ.K, as a stream gave it')
+  if (timeline === undefined)
+    throw malformed('an event ID', text, 'expected TIMELINE-SEQ.K, as in an event stream')
   return { timeline: Number(timeline), seq: Number(seq), k: Number(k) }
 }
 

@@ -103,6 +103,6 @@ test('a frozen cluster and a rollout under way are noted', async t => {
   await engine.submit({ principal: 'key/admin', scopes: ['admin'] }, 'freeze', {})
   const { notes } = await sceneOf(engine, set('/web', 'hidden-six'))
   t.is(notes.length, 2)
-  t.regex(notes.join('\n'), /frozen[^]*web is rolling/)
+  t.regex(notes.join('\n'), /frozen[^]*web has a rollout in progress/)
   await engine.stop()
 })

@@ -30,7 +30,7 @@ export function rehearsalScene(
   const groups = contexts.map(({ context: { name, sets, policy } }) => ({ name, sets, policy }))
   const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
   if (nodes.length === 0)
-    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests change no group that has nodes')
+    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
   const declared = shapesOf(documents)
   const layered = new Set(groups.flatMap(({ sets }) => sets))
   const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
@@ -95,7 +95,9 @@ function notesOf(
   return [
     ...(freezeOf(view) !== null ? ['the cluster is frozen: an apply would wait for a thaw'] : []),
     ...groups.flatMap(({ context: { name }, isRolling }) =>
-      isRolling ? [`${name} is rolling: the rehearsal begins from what it has committed`] : [],
+      isRolling
+        ? [`${name} has a rollout in progress: the rehearsal starts from its committed revision`]
+        : [],
     ),
   ]
 }

@@ -54,7 +54,9 @@ function blockersOn(
   isBakeOver: boolean,
 ): readonly Blocker[] {
   if (offline)
-    return [{ text: `node ${node} is offline`, remedy: `if it will not return: konor node remove ${node}` }]
+    return [
+      { text: `node ${node} is offline`, remedy: `if it will not return, run konor node remove ${node}` },
+    ]
   // The agent lists instances with a problem first.
   const processes = known.filter(
     (one, index) => known.findIndex(({ process }) => process === one.process) === index,
@@ -64,29 +66,29 @@ function blockersOn(
     const restarted = `${process} on ${node} restarted ${restarts === 1 ? 'once' : `${restarts} times`}`
     const suspect = {
       isSuspect: true,
-      remedy: `to roll back: konor rollout abort ${group}; if the change is not the cause, start the process again`,
+      remedy: `to roll back, run konor rollout abort ${group}. If the change is not the cause, restart the process`,
     }
     if (hasCrashed(one, candidate))
       return [
         {
-          text: `${process} on ${node} crashed after the change and is down since ${timeOf(one)}`,
+          text: `${process} on ${node} crashed after the change and has been down since ${timeOf(one)}`,
           ...suspect,
         },
       ]
     if (one.state === 'gone' && restarts > 1)
-      return [{ text: `${restarted} and is down since ${timeOf(one)}`, ...suspect }]
+      return [{ text: `${restarted} and has been down since ${timeOf(one)}`, ...suspect }]
     if (isAbsent(one))
       return [
         {
           text: absenceOf(one, node),
-          remedy: `if it will not return: ${forgetCommand(node, process, group)}`,
+          remedy: `if it will not return, run ${forgetCommand(node, process, group)}`,
         },
       ]
     if (baking && restarts > 0) return [{ text: restarted }]
     return baking && isBakeOver ? [{ text: `${process} on ${node} started late` }] : []
   })
   if (rebakeMs === undefined) return blockers
-  return [...blockers, { text: `node ${node} bakes again because a process was forgotten` }]
+  return [...blockers, { text: `node ${node} is baking again because a process was forgotten` }]
 }
 
 function hasCrashed({ state, revision, baking, crashes = 0 }: ProgramReport, candidate: Revision): boolean {
@@ -97,8 +99,8 @@ function hasCrashed({ state, revision, baking, crashes = 0 }: ProgramReport, can
 
 function absenceOf(one: ProgramReport, node: string): string {
   const { process, state, instance } = one
-  if (instance === '') return `${process} does not run on ${node}`
-  return `${process} on ${node} ${state === 'gone' ? 'is gone' : 'cannot receive changes'} since ${timeOf(one)}`
+  if (instance === '') return `${process} is not running on ${node}`
+  return `${process} on ${node} has been ${state === 'gone' ? 'down' : 'unable to receive changes'} since ${timeOf(one)}`
 }
 
 function timeOf({ sinceMs }: ProgramReport): string {

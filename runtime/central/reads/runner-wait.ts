@@ -8,9 +8,9 @@ import type { RunnerFeature } from '../../links/runner-protocol.ts'
 import { featuresFor } from '../../engine/order-flags.ts'
 
 const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
-  flags: '. The agent has to be of version 0.3.0 or later',
-  tofu: '. The offer needs tofu on the PATH of the agent',
-  terraform: '. The offer needs terraform on the PATH of the agent',
+  flags: '. The agent must be version 0.3.0 or later',
+  tofu: ". The offer needs tofu on the agent's PATH",
+  terraform: ". The offer needs terraform on the agent's PATH",
 }
 
 /** What a deployment with an open task waits for. The text completes "waits for". */
@@ -30,7 +30,7 @@ export function runnerWait(
   const isIgnored = (node: string): boolean => !mayRun(view, access, node)
   const members = view.listBelow(`sub/${access.group}/`).map(record => contextOf(record).node)
   if (!members.some(isIgnored)) return usual
-  const hint = 'Nodes that joined that group while any key could do so need a new token'
+  const hint = 'Nodes that joined the group while it was open to any API key need a new token'
   return { text: `${usual.text}. ${hint}`, needsPerson: false }
 }
 
@@ -41,7 +41,7 @@ function runnerText(view: StateView, stack: StackContext): string {
   const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
   if (task?.isAssigned === true) {
     const doing = task.abortedBy === null ? task.do : 'stop'
-    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness === 'left' ? 'stopped' : liveness}`}`
+    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`}`
   }
   const needs =
     order === null
@@ -50,7 +50,7 @@ function runnerText(view: StateView, stack: StackContext): string {
           .map(feature => FEATURE_TEXTS[feature])
           .join('')
   if (touched !== null && liveness !== 'removed')
-    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}${needs}`
+    return `${engine} on ${runner?.node}, which has the engine state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}${needs}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it${needs}`
+  return `an agent with --engine ${engine}${order?.options?.deliver ? ' and support for deliver' : ''}${groups === undefined ? '' : ` in the group ${groups}`}${needs}`
 }

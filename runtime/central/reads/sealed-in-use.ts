@@ -117,8 +117,8 @@ export async function warnOfLost(
     const { lost } = await sealedInUse(leader, seals)
     const { file } = seals.ring
     if (lost > 0)
-      logger.warn({ lost, file }, `sealed values that do not open: ${lost}; ${mendLost(seals.ring)}`)
+      logger.warn({ lost, file }, `sealed values that cannot be decrypted: ${lost}; ${mendLost(seals.ring)}`)
   } catch (err) {
-    logger.debug({ err }, 'sealed values were not counted')
+    logger.debug({ err }, 'could not count sealed values')
   }
 }

@@ -38,7 +38,8 @@ export function createUpgradeReads(standing: PositionedState, now: () => TimeRef
     upgrade(offer, { isOwner, shows } = { isOwner: true, shows: () => true }) {
       const { view } = standing
       const latest = declaredDocument(view, 'offer', offer)?.head.version
-      if (latest === undefined) throw notFound('offer', offer, 'konor get catalog lists those for your teams')
+      if (latest === undefined)
+        throw notFound('offer', offer, "list your teams' offers with konor get catalog")
       const record = presentUpgrade(view, offer, latest)
       const version = record === undefined ? latest : contextOf(record).to.version
       const all = standingsOf(view, offer, version, record)
@@ -91,12 +92,12 @@ function notBegun(view: StateView, offer: string, isAnyFree: boolean) {
       wave: 0,
       waves: [],
     }) as const
-  if (!isAnyFree) return said('none', 'no deployment is behind and free to move')
+  if (!isAnyFree) return said('none', 'no deployment is both outdated and eligible for an upgrade')
   if (due === undefined)
-    return said('none', `deployments stay as they are until konor rollout start offer/${offer}`)
+    return said('none', `deployments stay on their versions until you run konor rollout start offer/${offer}`)
   try {
     upgradePolicy(view, due)
-    return said('pending', 'it is about to begin')
+    return said('pending', 'the upgrade is about to start')
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_ENGINE_INVALID')) throw thrown
     return said('pending', thrown.message, true)
@@ -134,7 +135,7 @@ function wavesOf({ waves, number }: UpgradeContext, counted: readonly Standing[]
 }
 
 function waveText(to: Reach): string {
-  return isVolunteers(to) ? 'agreed to be first' : reachText(to, 'deployment')
+  return isVolunteers(to) ? 'early adopters' : reachText(to, 'deployment')
 }
 
 function untilOf(view: StateView, record: ActorRecord<'upgrade'>, now: TimeReference) {

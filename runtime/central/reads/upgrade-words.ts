@@ -45,37 +45,39 @@ export function isWayBackHeld({ due, needsPerson }: Standing): boolean {
   return due === undefined && needsPerson === true
 }
 
-const NOT_BEGUN = 'no upgrade to the newest version has begun'
+const NOT_BEGUN = 'no upgrade to the latest version has started'
 
 export function standingText(standing: Standing, upgrade?: ActorRecord<'upgrade'>): string {
   const { stack, is, why, turn: record, due } = standing
   const { path, declared } = stack
   const turn = record && contextOf(record)
   const cause = turn?.failure
-    ? `version ${turn.to.version} failed here in job ${turn.failure.job}: ${turn.failure.reason}`
-    : ((upgrade && contextOf(upgrade).back?.reason) ?? 'the upgrade went back')
-  const atGate = isWayBackHeld(standing) ? `, and waits for a person: konor rollout status ${path}` : ''
+    ? `version ${turn.to.version} failed in job ${turn.failure.job}: ${turn.failure.reason}`
+    : ((upgrade && contextOf(upgrade).back?.reason) ?? 'the upgrade was rolled back')
+  const atGate = isWayBackHeld(standing)
+    ? ` and waiting for manual action (see konor rollout status ${path})`
+    : ''
   const texts: Readonly<Record<UpgradeStanding, string>> = {
-    current: 'it needs no upgrade',
-    upgraded: `it was ${restingState(stack)} with version ${stack.applied?.offer.version}`,
-    pinned: `its document pins version ${declared.spec.version}`,
-    never: 'its document says upgrade: never',
-    'left-out': `left out: ${why}`,
+    current: 'no upgrade needed',
+    upgraded: `${restingState(stack)} with version ${stack.applied?.offer.version}`,
+    pinned: `the manifest pins version ${declared.spec.version}`,
+    never: 'the manifest sets upgrade: never',
+    'left-out': `skipped: ${why}`,
     waiting: waitingText(upgrade, due === undefined),
     upgrading: `version ${declared.offer.version} is being planned or applied`,
-    'at-gate': `version ${declared.offer.version} waits for a person: konor rollout status ${path}`,
-    'going-back': `it goes back to version ${turn?.from.version}${atGate}; ${cause}`,
-    'went-back': `it went back; ${cause}`,
-    stranded: `it cannot go back to version ${turn?.from.version}: ${why}`,
+    'at-gate': `version ${declared.offer.version} is waiting for manual action (see konor rollout status ${path})`,
+    'going-back': `rolling back to version ${turn?.from.version}${atGate}: ${cause}`,
+    'went-back': `rolled back: ${cause}`,
+    stranded: `cannot roll back to version ${turn?.from.version}: ${why}`,
   }
   return texts[is]
 }
 
 function waitingText(upgrade: ActorRecord<'upgrade'> | undefined, isBusy: boolean): string {
-  if (upgrade === undefined) return isBusy ? 'another order of it is under way' : NOT_BEGUN
-  if (contextOf(upgrade).back !== null) return 'the upgrade went back before its wave'
-  if (!isOpen(upgrade)) return 'it was not free to move while the upgrade ran'
-  return isBusy ? 'it waits for another order to end, and for its wave' : 'it waits for its wave'
+  if (upgrade === undefined) return isBusy ? 'another operation is in progress' : NOT_BEGUN
+  if (contextOf(upgrade).back !== null) return 'the upgrade was rolled back before it reached this deployment'
+  if (!isOpen(upgrade)) return 'not eligible while the upgrade was running'
+  return isBusy ? 'waiting for another operation to finish, and for its wave' : 'waiting for its wave'
 }
 
 /** What an upgrade waits for, or how it ended. `counts` are of all deployments, and no sentence tells them. */
@@ -89,20 +91,20 @@ export function upgradeText(
   const verb = (action: string): string => `konor rollout ${action} offer/${offer}`
   const frozen = isOpen(record) ? freezeOf(view) : null
   if (frozen !== null)
-    return { reason: `it waits for konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
+    return { reason: `waiting for konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
   if (isIn(record, 'rolling')) return rollingText(view, record, counts, verb)
-  const fresh = `new deployments get version ${fallback}`
+  const fresh = `new deployments use version ${fallback}`
   const texts: Readonly<Record<string, string>> = {
-    finishing: 'all waves are through, and some orders have not ended',
+    finishing: 'all waves have completed, but some operations are still running',
     succeeded:
       tally?.upgraded === 0
-        ? `no deployment was left to move, and it has seen none ready with version ${to.version}`
-        : `each deployment that was behind was seen ready with version ${to.version}, unless it is being deleted or its team holds it back`,
-    committed: `version ${to.version} is committed to Git for each deployment that was behind, unless its team holds it back; nothing has seen it run there`,
-    incomplete: `it is through, but some deployments were left out or failed; ${verb('retry')} takes those that are free to move`,
-    returning: `${back?.reason}; it goes back${isBackAtGate ? ', and the way back waits for a person at the gate' : ''}`,
-    undone: `${back?.reason}; it went back, and ${fresh}; ${verb('retry')} tries again`,
-    stranded: `${back?.reason}; some deployments could not go back, and ${fresh}; ${verb('undo')} tries the way back again`,
+        ? `no deployments were left to upgrade, so none has been verified with version ${to.version}`
+        : `all outdated deployments became ready with version ${to.version}, except those that are being deleted or that their teams excluded`,
+    committed: `version ${to.version} is committed to Git for all outdated deployments, except those that their teams excluded. Central has not verified that it runs in a cluster`,
+    incomplete: `the upgrade finished, but some deployments failed or were skipped. To upgrade the eligible ones, run ${verb('retry')}`,
+    returning: `${back?.reason}. The rollback is ${isBackAtGate ? 'waiting for approval' : 'in progress'}`,
+    undone: `${back?.reason}. The upgrade was rolled back, and ${fresh}. To try again, run ${verb('retry')}`,
+    stranded: `${back?.reason}. Some deployments could not be rolled back, and ${fresh}. To retry the rollback, run ${verb('undo')}`,
   }
   const isFinishHeld = isIn(record, 'finishing') && counts['at-gate'] > 0 && counts.upgrading === 0
   return {
@@ -122,28 +124,30 @@ function rollingText(
   const run = view.get(policyRunOf(upgrade))
   const which = `wave ${wave?.wave} of ${wave?.of}`
   const asks = (reason: string) => ({ reason, needsPerson: true })
-  if (isPaused(upgrade)) return asks(`it is paused in ${which}; ${verb('resume')} goes on`)
+  if (isPaused(upgrade)) return asks(`paused in ${which}. To continue, run ${verb('resume')}`)
   if (run !== undefined && hold === null && awaitsPromotion(run))
-    return asks(`${which} is through; ${verb('promote')} begins the next`)
-  if (run !== undefined && isIn(run, 'baking')) return { reason: `${which} bakes`, needsPerson: false }
+    return asks(`${which} is complete. To start the next wave, run ${verb('promote')}`)
+  if (run !== undefined && isIn(run, 'baking')) return { reason: `${which} is baking`, needsPerson: false }
   if (run !== undefined && isIn(run, 'closed'))
     return {
-      reason: `the next wave waits for the calendar: ${contextOf(run).calendar?.reason}`,
+      reason: `the next wave is waiting for the calendar: ${contextOf(run).calendar?.reason}`,
       needsPerson: false,
     }
-  const without = `${verb('promote')} goes on without waiting`
+  const without = `To continue without waiting, run ${verb('promote')}`
   if (tally !== null && isUnproven(tally))
     return asks(
-      `no deployment of ${which} runs the version, and none of them can be ordered; ${verb('promote')} goes on all the same`,
+      `no deployment in ${which} runs the new version or can be upgraded. To continue anyway, run ${verb('promote')}`,
     )
   // A plan that has just left its gate is not counted yet.
   const isCounted = tally !== null && tally.held <= counts['at-gate']
   if (isCounted && tally.held > 0 && tally.upgraded + tally.failed + tally.held === tally.reached)
-    return asks(`${which} waits for people at the gates of its deployments; ${without}`)
+    return asks(`${which} is waiting for approvals of its deployments. ${without}`)
   if (isCounted && hold === TIMED_OUT)
-    return asks(`${which} takes longer than its policy allows, and goes on when an order ends; ${without}`)
+    return asks(
+      `${which} exceeded its policy's time limit and continues when an operation finishes. ${without}`,
+    )
   return {
-    reason: `${which} is being ${counts.upgrading > 0 ? 'planned and applied' : 'ordered'}`,
+    reason: `${which} is ${counts.upgrading > 0 ? 'being planned and applied' : 'starting'}`,
     needsPerson: false,
   }
 }

@@ -45,10 +45,12 @@ export async function valueWarnings(
     const days = Math.floor((nowMs - changedAtMs(key)) / DAY_MS)
     const texts = [
       ...(isEncrypted && !isSealed(value)
-        ? ['is plain, from before its schema sealed it: change it, the history keeps the old one']
+        ? [
+            'was stored as plaintext before its schema required sealing: change the value, because the old one remains in the history',
+          ]
         : []),
       ...(rotationDays !== undefined && days >= rotationDays
-        ? [`is ${days} days old, and its schema wants a new one every ${rotationDays} days`]
+        ? [`is ${days} days old, but its schema requires rotation every ${rotationDays} days`]
         : []),
     ]
     return texts.length === 0 ? [] : [[key, texts.join('; ')] as const]
@@ -71,7 +73,9 @@ export async function misfitWarnings(
   const misfits = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
   return Object.fromEntries(
     misfits.map(({ pointer, message }) =>
-      pointer === '' ? [found.at, message] : [entryOf(pointer), `does not fit ${found.at}: ${message}`],
+      pointer === ''
+        ? [found.at, message]
+        : [entryOf(pointer), `does not match schema ${found.at}: ${message}`],
     ),
   )
 }

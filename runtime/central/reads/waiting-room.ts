@@ -73,9 +73,13 @@ export class WaitingRoom {
 }
 
 function full(waitersMax: number): KonorError {
-  return new KonorError('KONOR_ENGINE_QUEUE_FULL', `${waitersMax} readers wait already: come back later`, {
-    details: { bound: 'WAITERS_MAX', max: waitersMax },
-  })
+  return new KonorError(
+    'KONOR_ENGINE_QUEUE_FULL',
+    `${waitersMax} reads are already waiting: try again later`,
+    {
+      details: { bound: 'WAITERS_MAX', max: waitersMax },
+    },
+  )
 }
 
 /**
@@ -92,7 +96,7 @@ export async function waitForIndex(
   const wanted = parseIndex(index)
   const { timeline } = leader.position
   if (wanted.timeline !== timeline) {
-    const message = `index ${index} is of timeline ${wanted.timeline}, this is timeline ${timeline}: read without it`
+    const message = `index ${index} belongs to journal timeline ${wanted.timeline}, but the current timeline is ${timeline}: read without the index`
     throw new KonorError('KONOR_ENGINE_INVALID', message, { details: { index, timeline } })
   }
   await room.wait<true>({
@@ -102,7 +106,7 @@ export async function waitForIndex(
       const at = indexText(leader.position)
       throw new KonorError(
         'KONOR_ENGINE_TIMEOUT',
-        `index ${index} was not folded within ${timeoutMs} ms; at ${at}`,
+        `central did not reach index ${index} within ${timeoutMs} ms: it is at ${at}`,
         {
           details: { index, at },
         },

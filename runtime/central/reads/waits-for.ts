@@ -36,8 +36,8 @@ export function waitsFor(
   if (need.done >= need.nodes) return undefined
   if (context.offered?.nodes === 0)
     return context.counts.nodes === 0
-      ? 'the group has no nodes: it goes on when one joins'
-      : `no node had the labels of this wave when it began: give up (konor rollout abort ${context.group})`
+      ? 'the group has no nodes: the rollout continues when a node joins'
+      : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`
   if (blockers !== undefined) return `${shortOf(need)}: ${blockers}`
   return need.able < need.nodes ? outOfReach(need, context, absent) : shortOf(need)
 }
@@ -65,20 +65,20 @@ function described(states: readonly StateConfig[], context: PolicyContext): stri
 }
 
 function shortOf({ phase, nodes, done }: Need): string {
-  return `needs ${nodes} that have ${phase} it, ${done} ${done === 1 ? 'has' : 'have'}`
+  return `${phase} on ${done} of ${nodes} required ${nodes === 1 ? 'node' : 'nodes'}`
 }
 
 function outOfReach({ nodes }: Need, { group, counts }: PolicyContext, absent: number): string {
   const live = counts.nodes - counts.offline
   const gone = counts.offline + absent
-  const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected it`
-  const abort = `give up (konor rollout abort ${group})`
+  const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected the revision`
+  const abort = `run konor rollout abort ${group}`
   // Policies do without absent nodes, so only one that names a number can ask for more nodes than there are.
   const way =
     counts.offline > 0
-      ? `start the missing ones, remove those that will not return (konor node remove NAME), or ${abort}`
-      : `start more, or ${abort} and let the policy ask for fewer`
-  return `needs ${nodes}, ${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} gone${refused}: ${way}`
+      ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${abort}`
+      : `Start more nodes, or ${abort} and lower the policy's node count`
+  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}. ${way}`
 }
 
 function areOrIs(count: number): string {
@@ -90,7 +90,7 @@ function freezeText(view: StateView): string | undefined {
   const freeze = freezeOf(view)
   if (freeze === null) return undefined
   const since = isoTime(freeze.atMs).slice(0, 16).replace('T', ' ')
-  return `frozen since ${since} UTC, by ${freeze.by}: goes on after konor thaw`
+  return `frozen since ${since} UTC by ${freeze.by} (to continue, run konor thaw)`
 }
 
 /** What a freeze holds up in a group: its candidate, or a job at the gate. What goes back is not held up. */
@@ -99,7 +99,7 @@ export function frozenGroup(view: StateView, { name, candidate }: GroupContext):
   if (text === undefined || candidate !== null) return text
   const waiting = contextAt(view, CLUSTER)?.waiting ?? []
   const job = waiting.find(id => contextAt(view, jobAddress(id))?.groups.includes(name))
-  return job === undefined ? undefined : `job ${job} waits, ${text}`
+  return job === undefined ? undefined : `job ${job} is waiting: ${text}`
 }
 
 /** Why a job stands still in a freeze: it waits at the gate, or some group has its candidate. */

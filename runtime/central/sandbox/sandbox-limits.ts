@@ -21,5 +21,5 @@ export type Outcome = ({ readonly output: unknown } | { readonly stopped: string
 export type SandboxMessage = { readonly ready: true } | Outcome
 
 export function tooSlow(limitMs: number): string {
-  return `it takes over ${limitMs} ms`
+  return `evaluation exceeded ${limitMs} ms`
 }

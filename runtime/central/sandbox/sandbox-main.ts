@@ -31,7 +31,7 @@ function answer({ task, limitMs }: SandboxRequest) {
     return output === undefined ? { stopped: tooSlow(limitMs) } : { output }
   } catch (thrown) {
     // The message of the error may quote a secret value.
-    return { stopped: `it fails with a ${(thrown as Error).name}` }
+    return { stopped: `evaluation failed with ${(thrown as Error).name}` }
   } finally {
     Atomics.store(isBusy, 0, 0)
   }

@@ -44,7 +44,7 @@ export class SandboxProcess {
       const isOutOfMemory = signal !== null && !STOP_SIGNALS.has(signal)
       this.#end(
         isOutOfMemory
-          ? { stopped: `it needs over ${MEMORY_MB_MAX} MB of memory`, tookMs: CRASH_COST_MS }
+          ? { stopped: `evaluation exceeded ${MEMORY_MB_MAX} MB of memory`, tookMs: CRASH_COST_MS }
           : undefined,
       )
     })

@@ -19,7 +19,7 @@ test.serial('an expression that exhausts memory is refused, and the next task ru
   const huge = [doubling("'x'", 27, "size(LAST.split('')) > 0"), doubling("b'x'", 31, 'size(LAST) > 0')]
   for (const expression of huge) {
     const [problem] = await evaluate(ruleTask(expression))
-    t.regex(problem?.message ?? '', /needs over 512 MB|takes over/)
+    t.regex(problem?.message ?? '', /evaluation exceeded (512 MB|\d+ ms)/)
     t.deepEqual(await evaluate(ruleTask('true')), [])
   }
 })
@@ -29,7 +29,7 @@ test.serial('a request that has used up its time accepts nothing more, and other
   const evaluate = sandbox.forRequest('key/ana')
   await evaluate(ruleTask(ENDLESS))
   await evaluate(ruleTask(ENDLESS))
-  t.regex((await evaluate(ruleTask('true')))[0]?.message ?? '', /of this request take over 100 ms/)
+  t.regex((await evaluate(ruleTask('true')))[0]?.message ?? '', /of this request exceeded 100 ms/)
   t.deepEqual(await sandbox.forRequest('system')(ruleTask('true')), [])
 })
 

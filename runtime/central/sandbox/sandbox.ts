@@ -50,7 +50,7 @@ export class Sandbox implements Evaluator {
     const { taskMs, requestMs } = this.#limits
     // One step of central may cover the deployments of many teams. A slow rule of one team must not fail the others.
     let leftMs = owner === 'system' ? Infinity : requestMs
-    const usedUp = `the rules and schemas of this request take over ${requestMs} ms`
+    const usedUp = `the rules and schemas of this request exceeded ${requestMs} ms`
     return async <Kind extends TaskKind>(task: Task<Kind>) => {
       if (leftMs <= 0) return stoppedOutput(task, usedUp)
       return this.#withProcess(owner, async process => {
@@ -101,7 +101,7 @@ export class Sandbox implements Evaluator {
   #turnOf(owner: string): Promise<void> {
     const queue = this.#waiting.get(owner) ?? []
     if (queue.length >= WAITING_PER_OWNER_MAX) {
-      const message = `${WAITING_PER_OWNER_MAX} requests of this caller are waiting for validation: try again later`
+      const message = `${WAITING_PER_OWNER_MAX} requests from this caller are waiting for validation: try again later`
       const details = { bound: 'WAITING_PER_OWNER_MAX', max: WAITING_PER_OWNER_MAX }
       throw new KonorError('KONOR_ENGINE_QUEUE_FULL', message, { details })
     }

@@ -22,7 +22,10 @@ test.serial(
       first('POST', 'apply', manifests(`Deployment /shop/a { uses: thing, with: { big: ${big} } }`))
     const { body } = await order(true)
     t.is(body.code, 'KONOR_ENGINE_RULE_DENIED')
-    t.regex(body.detail, /^\/shop\/a: rule \/shop\/huge cannot be evaluated \(it (needs|takes) over/)
+    t.regex(
+      body.detail,
+      /^\/shop\/a: denied because rule \/shop\/huge cannot be evaluated \(evaluation exceeded/,
+    )
     t.is((await order(false)).status, 202)
   },
 )

@@ -173,11 +173,11 @@ export function centralViews(
 export function leaderCheck(board: Pick<CentralsBoard, 'leader' | 'list'>): HealthCheck {
   const leader = board.leader()
   if (leader !== undefined)
-    return { name: 'leader', ok: true, detail: `${leader.name} leads, epoch ${leader.epoch}` }
+    return { name: 'leader', ok: true, detail: `${leader.name} is the leader, epoch ${leader.epoch}` }
   const standings = board.list()
   const isHopeless = standings.length > 0 && standings.every(({ unable }) => unable !== undefined)
   const outlook = isHopeless
-    ? standings.map(({ name, unable }) => `${name} cannot: ${unable}`).join('; ')
-    : 'another central takes over within seconds'
-  return { name: 'leader', ok: false, detail: `nobody leads now; ${outlook}` }
+    ? standings.map(({ name, unable }) => `${name} cannot lead: ${unable}`).join('; ')
+    : 'failover is expected within seconds'
+  return { name: 'leader', ok: false, detail: `no leader; ${outlook}` }
 }

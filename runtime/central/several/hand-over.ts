@@ -62,7 +62,8 @@ export class HandOver {
   async asked(caller: Caller, to: string | undefined): Promise<HandOverView> {
     const { name, replica, board, forPeople } = this.#options
     const leader = replica.composed?.leader
-    if (leader === undefined) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central leads no more')
+    if (leader === undefined)
+      throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is no longer the leader')
     const { body } = await forPeople(leader).submit(preparation => {
       // A caller that may not write is refused, and audited, by the fold.
       if (caller.scopes.includes('admin') && !isRepeated(preparation, caller))
@@ -111,20 +112,22 @@ function checkSuccessor(standings: readonly CentralStatus[], own: string, to: st
   const reasons = wanted.map(({ name, unable }) => `${name} cannot lead: ${unable}`).join('; ')
   const names = others.map(({ name }) => name).join(', ')
   const unheard =
-    others.length === 0 ? 'no other central is heard now' : `no central ${to} is heard now, only ${names}`
-  throw noSuccessor(`${reasons || unheard}; ${own} goes on leading`)
+    others.length === 0
+      ? 'no other central is reachable'
+      : `central ${to} is not reachable (reachable: ${names})`
+  throw noSuccessor(`${reasons || unheard}. ${own} remains the leader`)
 }
 
 function outcomeOf(from: string, to: string | undefined, leader: CentralStatus | undefined): HandOverView {
   if (leader === undefined)
     throw new KonorError(
       'KONOR_ENGINE_TIMEOUT',
-      `${from} let go of the lead, and no central has taken it within ${ASKED_MS_MAX / 1_000} s: see \`konor centrals\``,
+      `${from} stepped down, but no central became the leader within ${ASKED_MS_MAX / 1_000} s: see \`konor centrals\``,
     )
   const { name, epoch } = leader
   if (to === undefined ? name !== from : name === to) return { from, leader: name, epoch }
   throw noSuccessor(
-    `${from} let go of the lead, but ${to ?? 'the others'} did not take it: ${name} leads now`,
+    `${from} stepped down, but ${to ?? 'the other centrals'} did not become the leader: ${name} is the leader now`,
   )
 }
 

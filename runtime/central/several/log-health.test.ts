@@ -23,7 +23,7 @@ test('storage that runs low is warned of once, and until there is clearly room a
   }
   t.deepEqual(alerts, [undefined, 0, 1, 1, 1, 1, 0])
   t.is(warnings.length, 1)
-  t.regex(warnings[0] ?? '', /running out.*80 %/)
+  t.regex(warnings[0] ?? '', /running low.*80 %/)
   t.regex(await metrics.text(), /^konor_log_storage_bytes\{of="server"\} 60$/m)
   watch.stop()
   t.is(clock.pending, 0)

@@ -14,7 +14,7 @@ import type { Fill } from '../../journal/jetstream/log-storage.ts'
 
 /** A server whose disk is full tells its clients nothing: to them it looks like one that is away. */
 const MAYBE_FULL =
-  'If the servers run, look at their disks: one that was full takes nothing until it has room and NATS is started again'
+  'If the servers are running, check their disks. After a full disk, NATS accepts no writes until you free space and restart it'
 
 export interface LogHealthOptions {
   readonly service: JetStreamLogService
@@ -38,7 +38,8 @@ export class LogHealth {
     this.#service = service
     this.#quorum = new LogWatch(service, clock, () => {
       const lost = this.#lost()
-      if (lost === undefined) logger.info({}, `the log takes writes again: ${this.#quorum.status.detail}`)
+      if (lost === undefined)
+        logger.info({}, `the journal accepts writes again: ${this.#quorum.status.detail}`)
       else logger.error({ code: lost.code }, lost.message)
     })
     metrics.onScrape(() => {
@@ -80,7 +81,7 @@ export class LogHealth {
       {
         name: 'permissions',
         ok: this.unable === undefined,
-        detail: missing.length === 0 ? 'NATS has refused nothing' : lackOf(missing),
+        detail: missing.length === 0 ? 'NATS has denied no operations' : lackOf(missing),
       },
       this.#storageCheck(isWriting && !isLost),
     ]
@@ -99,8 +100,8 @@ export class LogHealth {
     if (isWriting || untaken === undefined) return { name: 'storage', ok: true, detail }
     const said =
       untaken === 'full'
-        ? `the storage of NATS is full: ${detail}. ${MAKE_ROOM}`
-        : `NATS does not answer writes; ${detail}. ${MAYBE_FULL}`
+        ? `NATS storage is full: ${detail}. ${MAKE_ROOM}`
+        : `NATS does not acknowledge writes: ${detail}. ${MAYBE_FULL}`
     return { name: 'storage', ok: untaken !== 'full', detail: said }
   }
 
@@ -111,7 +112,7 @@ export class LogHealth {
     if (this.#service.untaken === 'full') return full()
     return new KonorError(
       'KONOR_JOURNAL_UNREACHABLE',
-      `nothing can be written now: ${status.detail}. ${MAYBE_FULL}`,
+      `cannot write to the journal: ${status.detail}. ${MAYBE_FULL}`,
     )
   }
 
@@ -148,7 +149,7 @@ export interface StorageWatchOptions {
 export class StorageWatch {
   readonly condition: Condition = {
     kind: 'log-storage',
-    whyOver: 'the storage of NATS has room again',
+    whyOver: 'NATS has enough free storage again',
     look: () => this.#fills && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
   }
   readonly #options: StorageWatchOptions
@@ -165,12 +166,14 @@ export class StorageWatch {
   /** What the servers said last. */
   get detail(): string {
     const fills = this.#fills
-    if (fills === undefined) return 'the servers have not said yet how much they store'
+    if (fills === undefined) return 'the NATS servers have not reported their storage use yet'
     const figures = fills.map(describe).join('; ')
     if (this.#isLow)
-      return `the storage of NATS is running out: ${figures}. Give it more, or drop old history with --keep-history`
+      return `NATS storage is running low: ${figures}. Add storage, or delete old history with --keep-history`
     const isBounded = fills.some(({ maxBytes }) => maxBytes !== undefined)
-    return isBounded ? figures : `${figures}; no limit is known, so nothing warns: give --nats-max-file-store`
+    return isBounded
+      ? figures
+      : `${figures}. No limit is known: set --nats-max-file-store to get low-storage alerts`
   }
 
   stop(): void {
@@ -211,5 +214,5 @@ function describe(fill: Fill): string {
   const mib = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`
   const bound = maxBytes === undefined ? '' : ` of ${mib(maxBytes)} (${Math.floor(100 * shareOf(fill))} %)`
   const amount = `${mib(usedBytes)}${bound}`
-  return of === 'server' ? `the journal takes ${amount} on each server` : `the account takes ${amount}`
+  return of === 'server' ? `the journal uses ${amount} on each server` : `the account uses ${amount}`
 }

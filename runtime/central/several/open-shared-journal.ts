@@ -20,9 +20,9 @@ export async function openSharedJournal(
   if (keepHistoryMs === undefined || service.canCut) return journal
   throw new KonorError(
     'KONOR_CLI_USAGE',
-    '--keep-history: the stream of this journal has deny_purge, as earlier versions made it, and NATS never lifts that',
+    "cannot use --keep-history: an earlier version created the journal's stream with deny_purge, which NATS cannot remove",
     {
-      help: 'Leave `--keep-history` out, or move the journal to a new stream: stop the centrals, `konor journal copy nats://… DIR`, `konor journal copy DIR nats://… --journal-name NEW`, and start them with `--journal-name NEW`, the first one once with `--take-over`.',
+      help: 'Omit `--keep-history`, or move the journal to a new stream. To move it, stop the centrals. Run `konor journal copy nats://… DIR`, then `konor journal copy DIR nats://… --journal-name NEW`. Start the centrals with `--journal-name NEW`, and add `--take-over` once for the first one.',
     },
   )
 }

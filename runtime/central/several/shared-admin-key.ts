@@ -46,7 +46,10 @@ export class SharedAdminKey {
     if (folds === undefined) return
     this.#stopWatching = whenKeyRotated(folds, () => this.keep(), logger)
     // It may have been rotated between the two roles. At its first one a central looks by itself.
-    if (this.#hadRole) void this.keep().catch((err: unknown) => logger.warn({ err }, 'admin.key may be old'))
+    if (this.#hadRole)
+      void this.keep().catch((err: unknown) =>
+        logger.warn({ err }, 'could not update admin.key; it may be outdated'),
+      )
     this.#hadRole = true
   }
 

@@ -54,7 +54,7 @@ export class SwitchingControl {
   #now(): Control {
     const control = this.#options.current()
     if (control === undefined)
-      throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is taking up its role: ask again')
+      throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role: try again')
     return control
   }
 
@@ -117,7 +117,7 @@ export class SwitchingControl {
 
   #noRole(): HealthView {
     const { version, healthChecks } = this.#options
-    const role = { name: 'role', ok: false, detail: 'reads the log, or changes its role' }
+    const role = { name: 'role', ok: false, detail: 'replaying the journal or changing its role' }
     return { ready: false, checks: [role, ...healthChecks()], cluster: '', timeline: 0, epoch: 0, version }
   }
 }

@@ -56,7 +56,7 @@ async function checkFile(
     documents = await read([source])
     const problems = documents.flatMap(document => {
       if (TAKEN.includes(document.kind === 'Plain' ? document.of : document.kind.toLowerCase())) return []
-      const message = `${addressOfDocument(document)} cannot come from a source, which takes the kinds ${TAKEN.join(', ')}: declare it with konor apply`
+      const message = `${addressOfDocument(document)} cannot be managed by a source, which supports only the kinds ${TAKEN.join(', ')}: use konor apply`
       return [problemAt(file, document.origin.line, message)]
     })
     return problems.length > 0

@@ -12,7 +12,7 @@ import type { WritesContext } from '../writes/writes-context.ts'
 import { FollowedSource, type Following } from './followed-source.ts'
 import { declaredSources, sourceReads } from './source-views.ts'
 
-const noDisk = () => Promise.reject(unreadable('this central has no disk to read sources with'))
+const noDisk = () => Promise.reject(unreadable('this central has no data directory for sources'))
 const NO_DISK: SourceDisk = { read: noDisk, secretIn: noDisk, forget: async () => {} }
 
 /** Follows every declared source for as long as this central leads. It begins with a look at each. */
@@ -47,16 +47,16 @@ export function followSources(
     ...reads,
     async syncSource(name, { prune }, { principal, scopes }) {
       const { target } = reads.source(name)
-      if (!scopes.includes('admin')) throw new KonorError('KONOR_ENGINE_DENIED', `${principal} may only read`)
+      if (!scopes.includes('admin')) throw new KonorError('KONOR_ENGINE_DENIED', `${principal} is read-only`)
       if (prune && !personOf(leader.view, principal).isOperator)
         throw new KonorError(
           'KONOR_ENGINE_DENIED',
-          `${principal} may not prune: that needs the first key of the cluster`,
+          `${principal} may not prune: pruning requires the root key`,
         )
       if (target === true)
         throw new KonorError(
           'KONOR_ENGINE_NOT_POSSIBLE',
-          `the source ${name} is a target, and is not read: konor rollout retry PATH delivers a deployment anew`,
+          `source ${name} is a delivery target, so central does not read it. To deliver a deployment again, run konor rollout retry PATH`,
         )
       const changes = await follow(name).sync(prune ? principal : undefined)
       return { changes, source: reads.source(name) }
@@ -82,7 +82,7 @@ async function judgeHook(
 ): ReturnType<SourceControl['wakeSources']> {
   if (webhookSecretFile === undefined) return 'unsigned'
   const secret = await disk.secretIn(webhookSecretFile).catch((thrown: Error) => {
-    logger.warn({ reason: thrown.message }, 'a webhook cannot be checked')
+    logger.warn({ reason: thrown.message }, 'cannot verify a webhook')
   })
   const delivery = await deliveryOf(headers, [body], secret ?? '')
   if (delivery?.isSigned !== true) return 'unsigned'

@@ -88,7 +88,7 @@ export class FollowedSource {
   #interrupt(): void {
     this.#turn++
     this.#cancelTimer()
-    this.#endGit('it is not needed any more')
+    this.#endGit('the fetch was cancelled')
   }
 
   async #lookNow(prunedBy: string | undefined): Promise<Changes> {
@@ -101,7 +101,7 @@ export class FollowedSource {
     if (declared === undefined || declared.spec['target'] === true) {
       await disk
         .forget(source)
-        .catch((err: unknown) => logger.warn({ err, source }, 'the copy of a source stays'))
+        .catch((err: unknown) => logger.warn({ err, source }, 'could not delete the local copy of a source'))
       return []
     }
     const spec = declared.spec as unknown as SourceSpec
@@ -110,7 +110,7 @@ export class FollowedSource {
         turn !== this.#turn ||
         declaredDocument(view, 'source', source)?.head.version !== declared.head.version
       )
-        throw unreadable('the source was changed while it was read')
+        throw unreadable('the source was changed during the read')
     }
     let changes: Changes = []
     let failure: string | undefined
@@ -122,12 +122,12 @@ export class FollowedSource {
       changes = await this.#following.inTurn(() => run.run())
     } catch (thrown) {
       if (!isKonorError(thrown) && !(thrown instanceof Error && 'syscall' in thrown))
-        logger.error({ err: thrown, source }, 'a look at a source went wrong')
+        logger.error({ err: thrown, source }, 'polling a source failed')
       failure = (thrown as Error).message
     }
     if (turn !== this.#turn) return changes
     if (failure !== undefined && failure !== this.seen?.failure)
-      logger.warn({ source, reason: failure }, 'a source cannot be read; what was read before stays')
+      logger.warn({ source, reason: failure }, 'cannot read a source; its resources are unchanged')
     this.seen = { atMs: clock.wallMs(), ...(failure !== undefined && { failure }) }
     this.#cancelTimer = clock.startTimer(
       durationMs(spec.interval ?? INTERVAL_DEFAULT),
@@ -144,7 +144,7 @@ export class FollowedSource {
     const known = new Set(owned.flatMap(({ file, gone }) => (gone === undefined ? [file] : [])))
     const stalled = new Promise<string>(resolve => (this.#endGit = resolve))
     const cancel = clock.startTimer(FETCH_MS_MAX, () =>
-      this.#endGit(`it took longer than ${FETCH_MS_MAX / 1_000} s`),
+      this.#endGit(`the fetch timed out after ${FETCH_MS_MAX / 1_000} s`),
     )
     const found = await disk.read({ name, spec, has: before?.mark, known, stalled }).finally(cancel)
     const read: ReadManifests = async sources => {

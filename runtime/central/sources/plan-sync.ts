@@ -73,12 +73,12 @@ function clashesOf(
     const owner = owningSource(view, address)
     const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
     if (!isOthers && places.get(address) === file) return []
-    const where = isOthers ? `${owner.file} of the source ${owner.name}` : places.get(address)
+    const where = isOthers ? `${owner.file} of source ${owner.name}` : places.get(address)
     return [
       problemAt(
         file,
         document.origin.line,
-        `${address} is declared in ${where} already: remove one of the two`,
+        `${address} is already declared in ${where}: remove one of the two`,
       ),
     ]
   })
@@ -93,7 +93,7 @@ function whyForeign(view: StateView, source: string, document: ManifestDocument)
   if (adminOf === undefined || document.kind === 'ConfigSet') return undefined
   const place = document.name.startsWith('/') ? document.name : document.namespace
   if (place !== undefined && namespacesOf(view, place).some(({ path }) => path === adminOf)) return undefined
-  return `is outside ${adminOf}, which owns this source: its path or metadata.namespace must be in there`
+  return `is outside Namespace ${adminOf}, which owns this source: set its path or metadata.namespace within that Namespace`
 }
 
 /** A document may have moved into a file that cannot be parsed: it is not gone while such a file has its name. */

@@ -169,11 +169,11 @@ export class SyncRun {
   /** A slip in a file must not take rights, quotas or rules off what they guard. */
   #whyKept(address: string, { file }: OwnedDocument): string | undefined {
     if (this.#problems.some(problem => problem.file === file))
-      return `${file} is bad, so all that it had stays`
+      return `${file} is invalid, so its resources are not pruned`
     if (kindOf(address as Address) !== 'namespace') return undefined
     const [path, { view }] = [address.slice('namespace'.length), this.#context.leader]
     if (!hasBelow(view, 'stack', path) && !hasBelow(view, 'configset', path)) return undefined
-    return `it guards deployments or ConfigSets, or the history of deleted ones: konor delete namespace ${path} --force removes it`
+    return `the Namespace protects deployments or ConfigSets, or the history of deleted ones. To delete it, run konor delete namespace ${path} --force`
   }
 
   async #record(): Promise<void> {

@@ -53,8 +53,8 @@ function statusOf(view: StateView, name: string, seen: Seen | undefined): Source
   const { commit, documents, problems } = syncedOf(view, name)
   const changedMs = declaredDocument(view, SYNC_KIND, name)?.head.atMs
   const owned = Object.entries(documents).sort(([a], [b]) => (a < b ? -1 : 1))
-  const held = `most of the source was gone at once: konor source sync ${name} --prune removes it`
-  const kept = owned.flatMap(([address, { gone, reason = 'it is to be removed' }]) =>
+  const held = `most of the source was removed at once. To confirm, run konor source sync ${name} --prune`
+  const kept = owned.flatMap(([address, { gone, reason = 'deletion is pending' }]) =>
     gone === undefined ? [] : [{ address, reason: gone === 'held' ? held : reason }],
   )
   const read = problems.length + kept.length > 0 ? 'partial' : 'synced'

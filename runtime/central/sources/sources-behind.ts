@@ -16,7 +16,7 @@ export function sourcesBehind(
   let sinceMs: ReadonlyMap<string, number> | undefined
   return {
     kind: 'source-behind',
-    whyOver: 'everything is as the source says, or it was deleted',
+    whyOver: 'the source is in sync, or was deleted',
     look() {
       const nowMs = clock.monotonicMs()
       const behind = reads
@@ -34,7 +34,7 @@ export function sourcesBehind(
         .map(({ name, status: { state } }) => ({
           subject: addressNamed('source', name),
           // Everybody sees alerts, so the reason is left to the source.
-          summary: `the source ${name} is ${state}: \`konor describe source ${name}\` says why`,
+          summary: `source ${name} is ${state}: run \`konor describe source ${name}\` for details`,
         }))
     },
   }

@@ -102,7 +102,7 @@ test('a job that rolls out is cancelled by an abort alone, and one that waits in
   t.is((await writes.cancelJob(waiting, 'stop-after-current', ADMIN)).state, 'cancelled')
   const { state, warnings = [] } = await writes.cancelJob(rolling, 'stop-after-current', ADMIN)
   t.is(state, 'running')
-  t.regex(warnings.join(), /goes on.* abort-and-observe/)
+  t.regex(warnings.join(), /was not cancelled.* abort-and-observe/)
   t.is((await writes.cancelJob(rolling, 'abort-and-observe', ADMIN)).warnings, undefined)
   t.not(engine.group('web').candidate?.revision, 2)
   await engine.stop()

@@ -77,7 +77,7 @@ export function deploymentToRetry(view: StateView, id: string): string | undefin
   if (record === undefined || path === undefined) return undefined
   const isNewest = contextAt(view, stackAddress(path))?.job === id
   if (more === undefined && isNewest && !isIn(record, 'cancelled')) return path
-  const message = `job ${id} was cancelled, overtaken, or is about several deployments: order or delete again, or konor rollout retry ${path}`
+  const message = `job ${id} was cancelled or superseded, or covers several deployments: repeat the deploy or delete, or run konor rollout retry ${path}`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { job: id } })
 }
 
@@ -115,7 +115,7 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
   const stack = stackNamed(preparation.view, request, path)
   const { declared, isDeleting, order } = stack
   if (order !== null) {
-    const message = `job ${order.jobs[0]} is under way at ${path}: there is nothing to try again`
+    const message = `nothing to retry: job ${order.jobs[0]} is in progress at ${path}`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
@@ -136,7 +136,7 @@ function prepareUndo(preparation: Preparation, request: JobRequest, path: string
   const stack = stackNamed(preparation.view, request, path)
   const order = undoOrderOf(stack)
   if (order === null) {
-    const message = `nothing ran at ${path} before: konor delete deployment ${path} takes it away`
+    const message = `${path} has no earlier configuration to roll back to. To remove it, run konor delete deployment ${path}`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   const { version } = order.offer
@@ -188,7 +188,7 @@ export function deploymentWarnings(
     .filter(({ spec }) => (spec as unknown as OfferSpec).engines.some(({ runners }) => runners === undefined))
     .map(
       ({ name }) =>
-        `offer ${name} names no group as its runners: any node with --engine may be given its work${isGoverned(view) ? ', and its deployments in a Namespace wait' : ''}`,
+        `offer ${name} does not specify a runners group: any node with --engine may run it${isGoverned(view) ? ', and its deployments in a Namespace will not start' : ''}`,
     )
   const alike = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
     const spec = given as unknown as DeploymentSpec
@@ -200,20 +200,22 @@ export function deploymentWarnings(
       !hiddenAt(view, shownTo, at)
     if (!view.list('stack').some(record => isTwin(contextOf(record)))) return []
     return [
-      `a group of ${path} has another ${spec.uses} already, whose outputs have the same names: give one a prefix`,
+      `a group of ${path} already has another ${spec.uses} deployment with the same output names: set a prefix on one of them`,
     ]
   })
   const used = plainOf(documents, 'deployment').flatMap(({ name: path }) =>
     isUsed(view, path) && !hiddenAt(view, shownTo, path)
-      ? `deployments that refer to ${path} are planned anew if its outputs change: konor get dependencies ${path}`
+      ? `if the outputs of ${path} change, dependent deployments are planned again (see konor get dependencies ${path})`
       : [],
   )
   const mended = plainOf(documents, 'deployment').flatMap(({ name: path }) => {
     const stack = contextAt(view, stackAddress(path))
     if (stack?.trouble?.is !== 'drifted' || hiddenAt(view, shownTo, path)) return []
     const inGit =
-      stack.delivery === undefined ? '' : ' in the cluster; a change of its files in Git stops the order'
-    return `${path} has drifted: an order with other values, or another version, also undoes what was changed by hand${inGit}`
+      stack.delivery === undefined
+        ? ''
+        : ' in the cluster. A manual change to its files in Git blocks the operation'
+    return `${path} has drifted: changing its values or version also reverts the manual changes${inGit}`
   })
   const older = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
     const { uses, version } = given as unknown as DeploymentSpec
@@ -221,7 +223,7 @@ export function deploymentWarnings(
     const fallback = fallbackFor(view, uses, newest)
     const isMade = (contextAt(view, stackAddress(path))?.applied ?? null) !== null
     if (fallback === undefined || version !== undefined || isMade || hiddenAt(view, shownTo, path)) return []
-    return `the upgrade of ${uses} to version ${newest} went back, so ${path} gets version ${fallback}`
+    return `the upgrade of ${uses} to version ${newest} was rolled back, so ${path} uses version ${fallback}`
   })
   return [...open, ...alike, ...[mended, older, used].flatMap(some => some.slice(0, USED_NAMED_MAX))]
 }
@@ -265,23 +267,26 @@ function refuseUnfitFiles(
   const sizeBytes = Object.values(files).reduce((sum, { length }) => sum + length, 0)
   if (names.length > OFFER_FILES_MAX || sizeBytes > OFFER_BYTES_MAX)
     throw refusal(
-      `has ${names.length} files of ${sizeBytes} bytes: at most ${OFFER_FILES_MAX} of ${OFFER_BYTES_MAX}`,
+      `has ${names.length} files with ${sizeBytes} bytes in total: the limits are ${OFFER_FILES_MAX} files and ${OFFER_BYTES_MAX} bytes`,
     )
   const isAstray = (path: string): boolean =>
     path.startsWith('/') || path.includes('\0') || `${path}/`.startsWith('../'.repeat(OFFER_CLIMBS_MAX + 1))
   const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
   if (astray !== undefined)
-    throw refusal(`has a file ${JSON.stringify(astray)}: expected a path from its manifest`)
+    throw refusal(
+      `has an invalid file path ${JSON.stringify(astray)}: expected a path relative to its manifest`,
+    )
   const stray = Object.keys(spec.modes ?? {}).find(path => !Object.hasOwn(files, path))
-  if (stray !== undefined) throw refusal(`has a mode for ${JSON.stringify(stray)}, but no such file`)
+  if (stray !== undefined)
+    throw refusal(`sets a mode for ${JSON.stringify(stray)}, but that file does not exist`)
   for (const { engine, module } of spec.engines.map(engineOf).filter(one => !one.module.startsWith('/'))) {
     const folder = posix.join(module, '/').replace(/^\.\/$/, '')
     if (isAstray(folder) || !names.some(path => path.startsWith(folder)))
       throw refusal(
-        `has no files in ${module}: konor apply -f sends the folder beside the manifest; otherwise give spec.files`,
+        `has no files in ${module}: use konor apply -f, which uploads the directory next to the manifest, or set spec.files`,
       )
     const missing =
       engine === 'script' ? SCRIPT_PROGRAMS.filter(one => !names.includes(`${folder}${one}`)) : []
-    if (missing.length > 0) throw refusal(`lacks the programs ${missing.join(', ')} in ${module}`)
+    if (missing.length > 0) throw refusal(`is missing the scripts ${missing.join(', ')} in ${module}`)
   }
 }

@@ -47,7 +47,7 @@ export async function withEnginePlans(
 /** A read-only caller gets no engine plan, so its diff must not report that nothing differs. */
 export function withoutEnginePlans(diff: DiffView, orders: readonly PlacedOrder[]): DiffView {
   if (orders.length === 0) return diff
-  const unplanned = 'an engine plans only for people who may order, and this key only reads'
+  const unplanned = 'engine plans require permission to deploy, and this API key is read-only'
   return { ...diff, changed: true, deployments: orders.map(({ path }) => ({ path, unplanned })) }
 }
 
@@ -101,15 +101,15 @@ function obstacleTo(
 ): string | undefined {
   if (!isGoverned(view)) return undefined
   if (contextAt(view, CLUSTER)?.frozen)
-    return 'the cluster is frozen, and a preview runs no engine during a freeze'
+    return 'the cluster is frozen, and previews do not run engines during a freeze'
   if (declared) return undefined
   if (secrets.length > 0)
-    return 'it has sealed inputs, which only a declared version of its offer receives. Apply the offer first'
+    return 'the deployment has sealed inputs, which are passed only to an applied version of its offer. Apply the offer first'
   // The engine state holds the deployment's secrets.
   if (
     (state !== null || kept !== undefined) &&
     gate(view, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined
   )
-    return `an undeclared version of its offer would receive its engine state, which needs the right to reveal secrets at ${path}. Apply the offer first`
+    return `previewing an unapplied offer version exposes the engine state to it, which requires permission to reveal secrets at ${path}. Apply the offer first`
   return undefined
 }

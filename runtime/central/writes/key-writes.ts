@@ -25,13 +25,16 @@ export function keyWrites(
     async createApiKey({ name, readOnly = false, teams = [], person, expiresInMs }, caller) {
       const wrong = [name, ...teams].find(one => !isName(one))
       if (wrong !== undefined)
-        throw new KonorError('KONOR_ENGINE_INVALID', `${JSON.stringify(wrong)} is no name: ${NAME_RULE}`)
+        throw new KonorError(
+          'KONOR_ENGINE_INVALID',
+          `${JSON.stringify(wrong)} is not a valid name: ${NAME_RULE}`,
+        )
       if (teams.length > TEAMS_MAX)
-        throw new KonorError('KONOR_ENGINE_INVALID', `a key may name ${TEAMS_MAX} teams at most`)
+        throw new KonorError('KONOR_ENGINE_INVALID', `a key can belong to at most ${TEAMS_MAX} teams`)
       if (person !== undefined && !isPersonName(person))
         throw new KonorError(
           'KONOR_ENGINE_INVALID',
-          `${JSON.stringify(person)} is nobody's name: ${PERSON_RULE}`,
+          `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
         )
       const isAllowed =
         caller.scopes.includes('admin') && !gate(leader.view, inputOf(caller, 'create-key', {}))
@@ -54,7 +57,7 @@ export function keyWrites(
       if (made?.serial !== serial)
         throw new KonorError(
           'KONOR_ENGINE_NOT_FOUND',
-          `the key ${name} of the earlier request is there no more`,
+          `key ${name}, which the original request created, no longer exists`,
         )
       const expires = made.expiresAtMs === null ? {} : { expiresAt: new Date(made.expiresAtMs).toISOString() }
       return {
@@ -92,7 +95,7 @@ function endings(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | '
       if (record === undefined && currentRecord(leader.view, id) !== undefined)
         throw new KonorError(
           'KONOR_ENGINE_NOT_FOUND',
-          `there is no key ${id}; the person is person/${id}: konor key revoke person/${id}`,
+          `key ${id} not found. To lock out the user with that name, run konor key revoke person/${id}`,
         )
       await submitPlain(context, caller, 'revoke-key', { name: id })
     },
@@ -101,7 +104,7 @@ function endings(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | '
       if (name === undefined)
         throw new KonorError(
           'KONOR_ENGINE_INVALID',
-          `${JSON.stringify(id)} is no person/NAME: a key that was revoked stays so, create another one`,
+          `expected person/NAME, got ${JSON.stringify(id)}: a revoked key cannot be restored, so create a new one`,
         )
       await submitPlain(context, caller, 'allow-person', { name })
     },
@@ -113,11 +116,15 @@ function nameOfPerson(id: string): string | undefined {
   if (!id.startsWith('person/')) return undefined
   const name = id.slice('person/'.length)
   if (isPersonName(name)) return name
-  throw new KonorError('KONOR_ENGINE_INVALID', `${JSON.stringify(name)} is nobody's name: ${PERSON_RULE}`)
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${JSON.stringify(name)} is not a valid user name: ${PERSON_RULE}`,
+  )
 }
 
-const PERSON_RULE = 'as the identity provider or another key calls them, without spaces and slashes'
-const NAME_RULE = 'lower-case letters, digits, -, . and _, at most 128'
+const PERSON_RULE =
+  "use the name from the identity provider or from the user's other keys, without spaces or slashes"
+const NAME_RULE = 'use at most 128 lower-case letters, digits, -, . and _'
 
 /** Expired keys that one request ends: enough to make room for a while, and few enough not to delay others. */
 const ENDED_AT_ONCE_MAX = 100
@@ -161,7 +168,7 @@ function revocation({ view }: Preparation, { name, serial }: KeyContext) {
   const record = view.get(keyAddress(name))
   // Somebody else may have ended it meanwhile, and made a new one of its name.
   if (record === undefined || isDone(record) || contextOf(record).serial !== serial)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `the expired key ${name} is there no more`)
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `the expired key ${name} no longer exists`)
   return { input: { route: 'revoke-key', by: 'system', scopes: ['admin'], body: { name } } }
 }
 

@@ -71,7 +71,7 @@ export function nodeWrites(context: WritesContext): NodeWrites {
 function refuseUnreachable(address: string): void {
   const { host, port } = parseLinkAddress(address)
   if (port > 0 && !/^(?:0\.0\.0\.0|::)$|,/.test(host)) return
-  const message = `agents cannot connect to ${address}: give the host and port at which they will reach the link`
+  const message = `agents cannot connect to ${address}: specify a host and link port that they can reach`
   throw new KonorError('KONOR_ENGINE_INVALID', message)
 }
 

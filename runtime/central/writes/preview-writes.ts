@@ -114,7 +114,7 @@ async function withWarnings(
   documents: readonly ManifestDocument[],
   { preview, from }: Previewed,
 ): Promise<DryRunView> {
-  if (preview === undefined) throw kept('a part of what is declared')
+  if (preview === undefined) throw kept('some of the affected resources')
   const { view } = context.leader
   const warnings = [
     ...(preview.diff.warnings ?? []),

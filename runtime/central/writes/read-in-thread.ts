@@ -53,7 +53,7 @@ export function createThreadReader(read: ReadManifests = readInThread): ReadMani
 
 function busy(): KonorError {
   const details = { bound: 'READS_WAITING_MAX', max: READS_WAITING_MAX }
-  const message = `${READS_WAITING_MAX} large manifests wait to be read already: come back later`
+  const message = `${READS_WAITING_MAX} large manifests are already waiting to be parsed: try again later`
   return new KonorError('KONOR_ENGINE_QUEUE_FULL', message, { details })
 }
 
@@ -80,13 +80,13 @@ function answerOf(sources: readonly ManifestSource[]): Promise<ThreadAnswer> {
   return new Promise((resolve, reject) => {
     worker.on('message', resolve)
     worker.on('error', cause => reject(outOfMemory(cause) ?? cause))
-    worker.on('exit', () => reject(new Error('the thread that reads manifests ended without an answer')))
+    worker.on('exit', () => reject(new Error('the manifest parser thread exited without a result')))
   })
 }
 
 function outOfMemory(cause: unknown): KonorError | undefined {
   if (!(cause instanceof Error) || !('code' in cause) || cause.code !== 'ERR_WORKER_OUT_OF_MEMORY')
     return undefined
-  const message = `The manifests are too large to read in ${THREAD_MEMORY_MB_MAX} MB of memory: split them into several jobs`
+  const message = `The manifests are too large to parse in ${THREAD_MEMORY_MB_MAX} MB of memory: split them into several jobs`
   return new KonorError('KONOR_MANIFEST_TOO_LARGE', message, { cause })
 }

@@ -59,10 +59,10 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
   const reader = readerOf(view, by)
   if (reader.isKept(address)) throw kept(address)
   const users = all.filter(user => !reader.isKept(user))
-  const others = users.length === all.length ? [] : ['what other teams have declared']
+  const others = users.length === all.length ? [] : ['resources of other teams']
   throw new KonorError(
     'KONOR_ENGINE_IN_USE',
-    `${address} is used by ${[...users, ...others].join(', ')}: change that first`,
+    `${address} is used by ${[...users, ...others].join(', ')}: remove those references first`,
     {
       details: { users },
     },

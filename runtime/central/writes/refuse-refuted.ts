@@ -32,7 +32,7 @@ export async function refuseRefuted(
     )
     const [first] = errors
     if (first === undefined) continue
-    throw new KonorError('KONOR_POLICY_REFUTED', `the policy ${policy} is refuted: ${first.message}`, {
+    throw new KonorError('KONOR_POLICY_REFUTED', `policy ${policy} failed its check: ${first.message}`, {
       errors,
     })
   }
@@ -55,14 +55,14 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
   return [...new Set([...declared.map(({ name }) => name), ...used])].flatMap(name => {
     const document = declared.find(one => one.name === name)
     const { bounded } = document ?? contextAt(view, policyAddress(name)) ?? {}
-    const remarks = (document?.remarks ?? []).map(remark => `the policy ${name}: ${remark}`)
-    return bounded === undefined ? remarks : [`the policy ${name} is not proved: ${bounded}`, ...remarks]
+    const remarks = (document?.remarks ?? []).map(remark => `policy ${name}: ${remark}`)
+    return bounded === undefined ? remarks : [`policy ${name} is not fully verified: ${bounded}`, ...remarks]
   })
 }
 
 async function refuseFailedScenario(policy: PolicyDocument): Promise<void> {
   const failed = (await playScenarios(policy, breathe)).find(({ passed }) => !passed)
   if (failed === undefined) return
-  const message = `the policy ${policy.name} fails its scenario "${failed.name}": ${failed.problem}`
+  const message = `policy ${policy.name} failed its scenario "${failed.name}": ${failed.problem}`
   throw new KonorError('KONOR_POLICY_REFUTED', message)
 }

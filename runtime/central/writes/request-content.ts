@@ -39,7 +39,7 @@ export function documentsOf(
   if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      'a request holds ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
+      'a change request can contain only ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
     )
   refuseUndeclaredChecks(preparation.view, documents)
   return [...changes.map(change => editedSet(preparation, change)), ...documents]
@@ -53,7 +53,7 @@ export function contentOf(preparation: Preparation, request: ActorRecord<'propos
 export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): ActorRecord<'proposal'> {
   const record = view.get(requestAddress(id))
   if (record !== undefined) return record
-  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no request ${id}`, { details: { request: id } })
+  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `request ${id} not found`, { details: { request: id } })
 }
 
 /** The content with what an apply of it would do now. A draft may be wrong: then it says what is. */

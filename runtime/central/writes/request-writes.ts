@@ -106,7 +106,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
 }
 
 const IN_MANIFESTS =
-  'its manifests hold what looks like a secret, in plain: konor request create PATH KEY=VALUE --seal'
+  'the manifests appear to contain a plaintext secret. To seal it, use konor request create PATH KEY=VALUE --seal'
 
 /** Drafts are kept as well, so what they leave in plain is told where they are written. */
 async function warnedDraft(draft: RequestView): Promise<RequestView> {
@@ -129,8 +129,8 @@ function refuseMoved(
   asAgreed(found, SINCE_SUBMITTED, () => refuseMovedRequest(preparation, read, found))
 }
 
-const SINCE_SUBMITTED = 'what it would do has changed since it was submitted'
-const SINCE_APPROVED = 'what it would do has changed since it was approved'
+const SINCE_SUBMITTED = 'its plan has changed since it was submitted'
+const SINCE_APPROVED = 'its plan has changed since it was approved'
 
 /** Compiles what was submitted or approved. A request that gives another plan since then, or none, is stale. */
 function asAgreed<Result>(request: ActorRecord<'proposal'>, moved: string, compile: () => Result): Result {

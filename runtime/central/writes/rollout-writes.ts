@@ -73,7 +73,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const job = reads.job(id)
       if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
       // Its groups roll side by side: no step follows that could be kept from beginning.
-      const warning = `job ${id} is ${job.deployments ? 'being applied' : 'rolling out'} already, and goes on: only the mode abort-and-observe takes back what has not committed (konor job cancel ${id} --abort)`
+      const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and was not cancelled. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
       return { ...job, warnings: [warning] }
     },
     async retryJob(id, caller) {
@@ -99,7 +99,7 @@ function prepareRetryOf(preparation: Preparation, asked: JobRequest, id: string)
   if (group === undefined || groups.length > 1) {
     throw new KonorError(
       'KONOR_ENGINE_NOT_POSSIBLE',
-      `job ${id} concerns ${groups.length} groups: retry each with 'konor rollout retry GROUP'`,
+      `job ${id} affects ${groups.length} groups: retry each with 'konor rollout retry GROUP'`,
       { details: { job: id, groups } },
     )
   }
@@ -107,5 +107,5 @@ function prepareRetryOf(preparation: Preparation, asked: JobRequest, id: string)
 }
 
 function notFound(what: string, name: string): KonorError {
-  return new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ${what} ${name}`, { details: { what, name } })
+  return new KonorError('KONOR_ENGINE_NOT_FOUND', `${what} ${name} not found`, { details: { what, name } })
 }

@@ -96,17 +96,20 @@ async function removeKey(context: WritesContext, id: string, caller: Caller): Pr
   const remove = changing(seals.ring, 'remove')
   const secrets = seals.ring.secrets()
   if (!secrets.some(one => one.id === id))
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no value key ${id}`, {
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `value key ${id} not found`, {
       details: { key: id },
     })
   const inUse = await sealedInUse(leader, seals)
   const values = inUse.byKey.get(id) ?? 0
   if (values > 0 || secrets.at(-1)?.id === id) {
     const requests = [...(inUse.requests.get(id) ?? [])].slice(0, REQUESTS_NAMED_MAX)
-    const why = values > 0 ? `${values} values in use are sealed with it` : 'new values are sealed with it'
+    const why =
+      values > 0
+        ? `${values === 1 ? '1 value in use is' : `${values} values in use are`} sealed with it`
+        : 'new values are sealed with it'
     const held = requests.map(request => `konor request withdraw ${request}`).join(', ')
-    const hint = held === '' ? '' : `, also in open requests: ${held}`
-    throw new KonorError('KONOR_SEAL_KEY_IN_USE', `the value key ${id} stays: ${why}${hint}`, {
+    const hint = held === '' ? '' : `, including values in open requests (${held})`
+    throw new KonorError('KONOR_SEAL_KEY_IN_USE', `cannot remove value key ${id}: ${why}${hint}`, {
       details: { key: id, values, requests },
     })
   }
@@ -207,7 +210,7 @@ function changing<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): Non
   if (change !== undefined) return change.bind(ring) as NonNullable<KeyRing[Name]>
   throw new KonorError(
     'KONOR_SEAL_RING_FIXED',
-    'the value key of this cluster follows from its cluster key: give its centrals a file, with --value-keys',
+    'this cluster derives its value key from the cluster key: start its centrals with --value-keys FILE',
   )
 }
 

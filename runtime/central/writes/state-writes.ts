@@ -19,7 +19,9 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
       return withBlobs(context.leader, preparation => {
         const { state, newerState, task } = stackNamed(preparation.view, { caller }, path)
         if (task?.do === 'apply' && task.isAssigned && !task.isLost)
-          throw notPossible(`an apply is changing the state of ${path}. Pull the state after that apply`)
+          throw notPossible(
+            `an apply is changing the state of ${path}. Pull the state after the apply finishes`,
+          )
         if (newerState)
           throw notPossible(
             `the state of ${path} is too large for central. Copy it from engines/ in the data directory of ${newerState.on}`,
@@ -27,7 +29,10 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
         if (state === null) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${path} has no engine state`)
         const opened = openedState(preparation, path, state)
         if (opened !== undefined) return opened
-        throw new KonorError('KONOR_SEAL_KEY_UNKNOWN', `no key of this central opens the state of ${path}`)
+        throw new KonorError(
+          'KONOR_SEAL_KEY_UNKNOWN',
+          `no key of this central can decrypt the state of ${path}`,
+        )
       })
     },
     pushState(path, state, caller) {

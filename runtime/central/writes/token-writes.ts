@@ -43,7 +43,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
       if (record === undefined) {
         throw new KonorError(
           'KONOR_ENGINE_NOT_FOUND',
-          `the token ${id} of the earlier request is no longer kept`,
+          `token ${id}, which the original request created, no longer exists`,
         )
       }
       const made = contextOf(record)
@@ -65,6 +65,6 @@ function refuseOutOfBounds(uses: number, expiresInMs: number): void {
     throw new KonorError('KONOR_ENGINE_INVALID', `uses must be 1 to ${TOKEN_USES_MAX}`)
   }
   if (!Number.isSafeInteger(expiresInMs) || expiresInMs < EXPIRES_LEAST_MS) {
-    throw new KonorError('KONOR_ENGINE_INVALID', 'expires must be a second or more')
+    throw new KonorError('KONOR_ENGINE_INVALID', 'expires must be at least one second')
   }
 }

@@ -25,7 +25,7 @@ export function undoTarget(preparation: Preparation, group: string): Revision | 
     one => one.revision < previous.revision && one.outcome === 'committed' && !isSame(one),
   )
   if (other !== undefined) return other.revision
-  const message = `group ${group} has had no other values: there is nothing to go back to`
+  const message = `nothing to roll back to: group ${group} has no earlier revision with different values`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { group } })
 }
 
@@ -89,6 +89,6 @@ export function refuseFirst(view: StateView, group: string): void {
   if (rollout === undefined) return
   const { activate, ran } = contextOf(rollout)
   if (!activate && ran !== true) return
-  const message = `group ${group} has nothing before what rolls out, and nodes may run it already: end the rollout with 'konor rollout abort ${group}', then apply what they are to run`
+  const message = `group ${group} has no revision before the current rollout, and nodes may already run it: run 'konor rollout abort ${group}', then apply the configuration that you want`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { group } })
 }

@@ -21,7 +21,7 @@ export function upgradeWrites({ leader }: Pick<WritesContext, 'leader'>): Upgrad
           declaredDocument(view, 'offer', offer) === undefined ||
           !readerOf(view, caller.principal).seesOffer(offer)
         )
-          throw notFound('offer', offer, 'konor get catalog lists those for your teams')
+          throw notFound('offer', offer, "list your teams' offers with konor get catalog")
         // The fold refuses a caller without the right, and answers a repeated call, whatever the plan would be.
         const isSettled =
           !caller.scopes.includes('admin') ||
@@ -43,8 +43,8 @@ function planFor(
 ): UpgradePlan | undefined {
   const policy = named ?? usualPolicyOf(view, offer)
   if (policy !== undefined) return planUpgrade(view, offer, policy, principal)
-  throw new KonorError('KONOR_ENGINE_INVALID', `offer ${offer} names no policy for its upgrades`, {
+  throw new KonorError('KONOR_ENGINE_INVALID', `offer ${offer} has no upgrade policy`, {
     details: { offer },
-    help: `Name one: \`konor rollout start offer/${offer} --policy gradual\`, or \`spec.upgrade.policy\` of the offer.`,
+    help: `Run \`konor rollout start offer/${offer} --policy gradual\`, or set \`spec.upgrade.policy\` in the offer.`,
   })
 }

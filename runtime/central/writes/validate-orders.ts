@@ -53,7 +53,7 @@ function standIn(view: StateView, { principal }: Caller, team: string): string {
   if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict(view)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
-      `${principal} is not in the team ${team}: only its members and the first key validate for it`,
+      `${principal} is not in team ${team}: only its members and the root key may validate for that team`,
     )
   refuseUnknownTeam(view, team)
   return memberOf(team)

@@ -19,14 +19,14 @@ type Step = readonly [VersionEntry, ...VersionEntry[]]
 export function versionBefore(view: View, path: string): number {
   const record = view.get(configSetAddress(path))
   if (record === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ConfigSet ${path}`, { details: { path } })
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
   const { head, versions } = contextOf(record)
   const isSameAsHead = (one: VersionEntry): boolean => !head.deleted && one.digest === head.digest
   const found = stepsTo(view, path, versions)
     .slice(0, -1)
     .findLast(([one]) => !one.deleted && !isSameAsHead(one))
   if (found !== undefined) return found[0].version
-  const message = `${path} had nothing else before, or only what groups went back from: name the version to bring back`
+  const message = `${path} has no earlier, different version that was not rolled back: specify the version to restore`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
 }
 

@@ -71,7 +71,7 @@ function warningOf(path: string, keys: readonly string[]): string {
   const more = keys.length > NAMED_MAX ? ` and ${keys.length - NAMED_MAX} more` : ''
   const look = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
   const names = `${keys.slice(0, NAMED_MAX).join(', ')}${more}`
-  return `nothing seals ${names} of ${path}, which ${look}: konor config set ${path} KEY=VALUE --seal`
+  return `${names} in ${path} ${look} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
 }
 
 /** How long the values that are there may be looked at: somebody waits for the answer. */
@@ -112,7 +112,7 @@ export async function valuesThatBreak(
     return await lookThrough(context, principal, documents, rules)
   } catch (thrown) {
     // The change itself may be written down already: it is answered, whatever became of this look.
-    return [`nobody knows whether the values that are there fit: ${(thrown as Error).message}`]
+    return [`could not validate the existing values: ${(thrown as Error).message}`]
   }
 }
 
@@ -142,7 +142,7 @@ async function lookThrough(
     const schema = schemaFor(view, path, documents)
     if (schema === undefined || !rules.some(rule => concerns(rule, path, schema.at))) continue
     if (clock.monotonicMs() > untilMs)
-      return [...texts(found), `there was no time to hold every ConfigSet against ${schema.at}`]
+      return [...texts(found), `timed out before all ConfigSets were validated against ${schema.at}`]
     const entries = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
     const broken = await evaluate({
       kind: 'misfits',
@@ -163,8 +163,8 @@ function concerns({ of, name }: PlainDocument, path: string, schema: string): bo
 function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[] {
   return [...found].map(
     ([schema, sets]) =>
-      `values that are there do not fit ${schema}: ${named(sets, SETS_NAMED_MAX)}. ` +
-      'They stay until somebody changes them',
+      `existing values do not match schema ${schema}: ${named(sets, SETS_NAMED_MAX)}. ` +
+      'They remain in use until you change them',
   )
 }
 

@@ -97,7 +97,7 @@ test('YAML is read where 1.1 and 1.2 agree; a text that 1.1 takes for something 
     ['a.yaml', 'a: 1\nb: 1\na: 2\n', [3, /duplicate/]],
     ['a.yaml', 'a: 1\n---\nb: 2\n', [3, /second document/]],
     ['a.yaml', 'a: !!binary aGk=\n', [1, /binary/]],
-    ['a.yaml', 'a:\n\tb: 1\n', [2, /begins with a tab/]],
+    ['a.yaml', 'a:\n\tb: 1\n', [2, /starts with a tab/]],
     ['a.yaml', '```yaml\ra: 1\r```', { a: 1 }],
     ['a.yaml', 'The file:\n```yaml\na: 1\n```\n', [2, /Markdown code fence/]],
     ['a.yaml', '```yaml\na: 1\n```\nNote: prose\n', [1, /Markdown code fence/]],

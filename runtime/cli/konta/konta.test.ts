@@ -80,7 +80,7 @@ test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its 
 
   rmSync(secret)
   watching.signal('SIGHUP')
-  await watching.waitForOutput(/cannot reload .*secret: there is no such file/)
+  await watching.waitForOutput(/cannot reload .*secret: no such file or directory/)
   t.is(await post('main', 'd'), 202)
   writeFileSync(secret, 'renewed\n')
   watching.signal('SIGHUP')

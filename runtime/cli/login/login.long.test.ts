@@ -49,7 +49,7 @@ test('a person signs in by a code, stays signed in under many commands at once, 
   t.notRegex([login, ...all].map(({ out, err }) => out + err).join(), /eyJ|refresh-\d/)
 
   const other = await konor('whoami', '--url', `${url}/`.replace('127.0.0.1', 'localhost'))
-  t.regex(other.err, /send an API key/, 'no token goes to another address')
+  t.regex(other.err, /no API key/, 'no token goes to another address')
 
   t.regex((await konor('logout')).err, /^signed out of \S+\n$/)
   t.is(provider.refreshTokens.size, 0)

@@ -75,7 +75,7 @@ testWithOpenssl(
     writeFileSync(at('konor.yaml'), '')
     t.regex(
       await reload(central),
-      /updated the webhook secrets, the keys of sealed values, the certificate of REST"/,
+      /updated the webhook secrets, the keys for sealed values, the API TLS certificate"/,
     )
     t.is(await shown(), 'renewed')
     t.is((await central.stop()).code, 0)

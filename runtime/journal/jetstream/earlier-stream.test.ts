@@ -33,6 +33,9 @@ testWithNats(
       '9d',
     ])
     t.is((await up.exited).code, 2)
-    t.regex(up.stderr, /--keep-history: the stream of this journal has deny_purge[^]*--journal-name NEW/)
+    t.regex(
+      up.stderr,
+      /--keep-history: an earlier version created the journal's stream with deny_purge[^]*--journal-name NEW/,
+    )
   },
 )

@@ -14,7 +14,7 @@ export const check = plainKind<{ readonly all: readonly CborValue[] }>({
       ...array({ anyOf: CHECK_FORMS }),
       minItems: 1,
       maxItems: CHECKS_MAX,
-      description: 'what must be well, written as in the `checks` of a policy',
+      description: 'the health checks that must all pass, in the same format as the `checks` of a policy',
     },
   }),
   columns: [{ title: 'ALL', cell: ({ all }) => JSON.stringify(all) }],

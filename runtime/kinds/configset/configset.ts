@@ -31,7 +31,7 @@ const entries = {
   type: 'object',
   maxProperties: ENTRIES_MAX,
   description:
-    'Key → value. A key is any text on one line; values are any JSON; { "$secret": "…" } is an opaque reference.',
+    'The key-value pairs. A key is a single-line string, and a value is any JSON value. { "$secret": "…" } is an opaque reference to an external secret.',
 }
 
 /** Groups that run another version than the declared one. */
@@ -69,7 +69,7 @@ export const configSet = defineKind<ConfigSetRow>({
       {
         changes: array(ref('EntryDiff')),
         changed: integer,
-        message: text('why it was asked for, while its job is known'),
+        message: text('the change message, available while the job is retained'),
         outcome: object({ state: text(), groups: array(anyValue) }, { reason: text() }),
       },
     ),
@@ -77,7 +77,7 @@ export const configSet = defineKind<ConfigSetRow>({
       { path: text(), key: text(), value: anyValue, version: integer, updatedAt: time, by: text() },
       {
         running: array(object(running, { value: anyValue })),
-        warning: text('why somebody should change it'),
+        warning: text('a warning that explains why this value should be changed'),
       },
     ),
     Path: object(
@@ -88,16 +88,19 @@ export const configSet = defineKind<ConfigSetRow>({
         updatedAt: time,
         by: text(),
         items: array(object({ key: text(), value: anyValue })),
-        next: nullable(text('cursor of the next page')),
+        next: nullable(text('the cursor for the next page')),
       },
       {
         running: array(object(running)),
         startsFrom: {
           ...array(object(running)),
-          description: 'what an edit can start from, the newest first',
+          description: 'the versions that an edit can be based on, newest first',
         },
-        rules: object({ approvals: integer }, { schema: text('the path of the schema that it has to fit') }),
-        warnings: { ...mapOf(text()), description: 'keys with why somebody should change their values' },
+        rules: object(
+          { approvals: integer },
+          { schema: text('the path of the schema that validates this ConfigSet') },
+        ),
+        warnings: { ...mapOf(text()), description: 'warnings by key, for values that should be changed' },
       },
     ),
   },

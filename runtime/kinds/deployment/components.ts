@@ -30,29 +30,29 @@ const notes = array(
   object({ kind: oneOf(...NOTE_KINDS), text: text() }, { address: text(), needsApproval: boolean }),
 )
 const enginePlan = object(
-  { path: text(), counts, changes, text: text('as the engine shows it') },
-  { digest, notes, denied: array(text('in a diff: what a rule has against this plan')) },
+  { path: text(), counts, changes, text: text('the plan as the engine prints it') },
+  { digest, notes, denied: array(text('a rule violation in this plan (only in a diff)')) },
 )
 
 const delivery = object(
   { source: text(), url: text(), branch: text(), folder: text() },
   {
-    commit: text('left out before the first push'),
+    commit: text('omitted before the first push'),
     argocd: object(
       { application: text('NAMESPACE/NAME'), sync: text(), health: text(), seenAt: time },
-      { revision: text('the commit that `sync` speaks of'), message: text('why it is not through') },
+      { revision: text('the commit that `sync` refers to'), message: text('why the sync is not complete') },
     ),
-    unwatched: text('without Argo CD: a sentence that says how little is known'),
+    unwatched: text('set when Argo CD is not used, to explain that the cluster state is not monitored'),
   },
 )
 
 export const enginePreview: Schema = {
-  anyOf: [enginePlan, object({ path: text(), unplanned: text('why there is no plan to show') })],
+  anyOf: [enginePlan, object({ path: text(), unplanned: text('why no plan is available') })],
 }
 
 export const deploymentOutcome = object(
   { path: text(), outcome: oneOf('pending', 'succeeded', 'failed', 'cancelled') },
-  { reason: text(), rollout: text('the job that rolls its outputs out') },
+  { reason: text(), rollout: text("the job that rolls out the deployment's outputs") },
 )
 
 const standing = { is: oneOf(...UPGRADE_STANDINGS), reason: text() }
@@ -60,29 +60,40 @@ const upgrade = object(
   {
     offer: text(),
     state: oneOf(...UPGRADE_STATES),
-    version: { ...integer, description: 'the one that it brings' },
-    latest: { ...integer, description: 'the newest version of the offer' },
-    number: { ...integer, description: 'counts the upgrades of this offer' },
-    wave: { ...integer, description: 'the one that has begun last, from 1' },
+    version: { ...integer, description: 'the target version of the upgrade' },
+    latest: { ...integer, description: 'the latest version of the offer' },
+    number: { ...integer, description: 'the sequence number of this upgrade within the offer' },
+    wave: { ...integer, description: 'the most recently started wave, counted from 1' },
     waves: array(
       object(
         { reach: text(), ordered: integer, upgraded: integer, failed: integer },
-        { planned: { ...integer, description: "how many it was to add; told to the offer's owner" } },
+        {
+          planned: {
+            ...integer,
+            description: "the planned number of deployments in this wave, visible only to the offer's owner",
+          },
+        },
       ),
     ),
-    reason: text('what it waits for, or how it ended'),
+    reason: text('what the upgrade is waiting for, or why it ended'),
     needsPerson: boolean,
     counts: {
       ...object(Object.fromEntries(UPGRADE_STANDINGS.map(one => [one, integer]))),
-      description: "of all deployments for the offer's owner; for others, of those that they may see",
+      description:
+        "deployment counts: the offer's owner sees all deployments, and other callers see those that they can view",
     },
     deployments: {
       ...array(object({ path: text(), ...standing }, { wave: integer })),
-      description: 'the first few of those behind that the caller may see',
+      description: 'a sample of the outdated deployments that the caller can view',
     },
     actions: array(oneOf(...UPGRADE_ACTIONS)),
   },
-  { policy: text(), until: { ...time, description: 'when its bake ends' }, by: text(), startedAt: time },
+  {
+    policy: text(),
+    until: { ...time, description: 'when the current bake ends' },
+    by: text(),
+    startedAt: time,
+  },
 )
 
 export const deploymentComponents: Readonly<Record<string, Schema>> = {
@@ -98,7 +109,10 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
     },
     {
       owner: text(),
-      fallback: { ...integer, description: 'what new deployments get, since the newest went back' },
+      fallback: {
+        ...integer,
+        description: 'the version that new deployments use because the latest version was rolled back',
+      },
     },
   ),
   Upgrade: upgrade,
@@ -107,15 +121,15 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       path: text(),
       labels: mapOf(text()),
       uses: text(),
-      version: { ...integer, description: 'of the offer: the one that is declared' },
-      latest: { ...integer, description: 'the newest version of the offer' },
+      version: { ...integer, description: 'the desired version of the offer' },
+      latest: { ...integer, description: 'the latest version of the offer' },
       with: mapOf(anyValue),
       for: texts,
       share: texts,
       state: oneOf(...DEPLOYMENT_STATES),
       actions: array(oneOf(...DEPLOYMENT_ACTIONS)),
       engine: oneOf(...ENGINES),
-      on: nullable(text('the node that runs its engine')),
+      on: nullable(text('the runner node that runs the engine')),
       outputs: mapOf(anyValue),
       plan: counts,
       needs: texts,
@@ -125,28 +139,35 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       updatedAt: time,
     },
     {
-      running: { ...integer, description: 'the version with which it was last seen ready' },
-      behind: { ...object(standing), description: 'why it is not with the newest version' },
+      running: { ...integer, description: 'the offer version with which the deployment was last ready' },
+      behind: { ...object(standing), description: 'why the deployment is not on the latest version' },
       upgrade: oneOf('first', 'never'),
-      pinned: { ...boolean, description: 'its document names `version`' },
+      pinned: { ...boolean, description: 'true if the manifest sets `version`' },
       shared: {
-        ...object({ sealed: { ...texts, description: 'the names of its sensitive outputs' } }),
+        ...object({ sealed: { ...texts, description: 'the names of the sensitive outputs' } }),
         description:
-          'it is only shared with the caller: all but path, offer, engine, state and outputs is left empty',
+          'set if the deployment is only shared with the caller. All fields except path, offer, engine, state and outputs are then empty',
       },
       prefix: text(),
-      waitsFor: text('what has to happen next, and why'),
-      held: text('what is declared was aborted, and what ran before still does'),
+      waitsFor: text('what the deployment is waiting for, and why'),
+      held: text('set if the latest change was aborted and the previous configuration is still running'),
       overridden: array(
-        object({ group: text(), by: text('a later ConfigSet with these keys'), keys: texts }),
+        object({
+          group: text(),
+          by: text('a later ConfigSet in the group that overrides these keys'),
+          keys: texts,
+        }),
       ),
       planDigest: digest,
       notes,
       diagnostics: array(diagnostic),
       unknown: changes,
       delivery,
-      rollout: text('the job that rolls its newest outputs out'),
-      seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
+      rollout: text('the job that rolls out the latest outputs'),
+      seenAt: {
+        ...time,
+        description: 'when the engine last reported that the resources match the desired state',
+      },
       ...renamed('lookedAt', 'driftCheckedAt', {
         ...time,
         description: 'when the last drift check finished',
@@ -160,12 +181,12 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
   ),
   Deployments: object({
     items: array(ref('Deployment')),
-    next: nullable(text('cursor of the next page')),
+    next: nullable(text('the cursor for the next page')),
     counts: {
       ...object(Object.fromEntries(DEPLOYMENT_STATES.map(state => [state, integer]))),
-      description: 'of all pages, by every filter but `state`',
+      description: 'counts across all pages, with every filter except `state` applied',
     },
-    held: { ...integer, description: 'of those that are counted as ready or committed' },
+    held: { ...integer, description: 'how many of the ready or committed deployments are held' },
   }),
   Dependencies: object(
     {
@@ -175,23 +196,38 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
             path: text(),
             uses: text(),
             state: oneOf(...DEPLOYMENT_STATES),
-            step: { ...integer, description: 'one more than the last that it needs' },
+            step: {
+              ...integer,
+              description: 'the position in dependency order: one more than its highest dependency',
+            },
             for: texts,
           },
           {
-            held: text('why it is ready, and yet not as declared'),
-            needsOthers: { ...boolean, description: 'it refers to one that the reader may not see' },
+            held: text('why a ready deployment differs from its manifest'),
+            needsOthers: {
+              ...boolean,
+              description: 'true if it depends on a deployment that the caller cannot view',
+            },
           },
         ),
       ),
-      edges: array(object({ from: text('the one that needs'), to: text(), outputs: texts })),
-      unconnected: { ...integer, description: 'deployments without an edge, which are left out' },
+      edges: array(object({ from: text('the dependent deployment'), to: text(), outputs: texts })),
+      unconnected: {
+        ...integer,
+        description: 'the number of deployments that are omitted because they have no edges',
+      },
     },
     { touches: object({ deployments: texts, groups: texts, hasOthers: boolean }) },
   ),
   Quota: object({
     path: text(),
-    limits: array(object({ of: text('`deployments`, or an offer'), max: integer, used: integer })),
+    limits: array(
+      object({
+        of: text('`deployments` for the total, or the name of an offer'),
+        max: integer,
+        used: integer,
+      }),
+    ),
   }),
   Validation: object({
     valid: boolean,
@@ -199,12 +235,12 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       object(
         { check: oneOf(...ORDER_CHECKS), message: text() },
         {
-          path: text('of the deployment; of a quota, its namespace'),
-          pointer: text('where it stands in the document of the deployment'),
+          path: text('the path of the deployment, or of the Namespace for a quota problem'),
+          pointer: text("the JSON pointer into the deployment's manifest"),
         },
       ),
     ),
-    order: { ...texts, description: 'the paths in the order of making; empty where they are not valid' },
+    order: { ...texts, description: 'the paths in creation order, empty if the deployments are invalid' },
   }),
   EnginePlan: enginePlan,
   JobLog: object({

@@ -27,25 +27,28 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
   namedBy: 'path',
   hasOwnView: true,
   spec: closed(
-    { uses: { ...nameSchema, description: 'an offer of the catalog' } },
+    { uses: { ...nameSchema, description: 'the name of an offer in the catalog' } },
     {
       version: {
         type: 'integer',
         minimum: 1,
-        description: 'of the offer; default: the one that made it, or the newest',
+        description:
+          'the offer version to pin (default: the current version of an existing deployment, otherwise the latest)',
       },
       with: {
         type: 'object',
-        description: `what is chosen in the offer's form; a value may be { $output: "PATH#NAME" }`,
+        description:
+          'the input values for the offer\'s form. Reference another deployment\'s output with { $output: "PATH#NAME" }',
       },
-      for: names('groups whose processes get what it gives out'),
-      share: names('teams whose deployments may refer to it'),
+      for: names('the groups whose processes receive the outputs'),
+      share: names('the teams whose deployments may reference the outputs'),
       upgrade: {
         ...oneOf('first', 'never'),
-        description: 'whether upgrades of the offer reach it before all others, or not at all',
+        description:
+          '`first` upgrades this deployment before all others, and `never` excludes it from offer upgrades',
       },
       prefix: {
-        ...text('a text such as orders-db-, to stand before the name of each output'),
+        ...text('a prefix for every output name, such as orders-db-'),
         pattern: '^[A-Za-z][A-Za-z0-9_.-]{0,63}$',
       },
     },
@@ -63,30 +66,37 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
 
 const columns: readonly Column<DeploymentView>[] = [
   { title: 'PATH', cell: ({ path }) => path },
-  {
-    title: 'STATE',
-    cell: ({ state, held, unlooked }) => `${state}${held ? ' (held)' : ''}${unlooked ? ' (unlooked)' : ''}`,
-  },
+  { title: 'STATE', cell: stateCell },
   { title: 'USES', cell: ({ uses }) => uses },
   { title: 'VERSION', cell: versionCell },
-  { title: 'ON', cell: ({ on }) => on },
+  { title: 'RUNNER', cell: ({ on }) => on },
   { title: 'ENGINE', cell: ({ engine }) => engine, wide: true },
-  { title: 'FOR', cell: view => view.for.join(','), wide: true },
+  { title: 'GROUPS', cell: view => view.for.join(','), wide: true },
   { title: 'JOB', cell: ({ job }) => job, wide: true },
-  { title: 'SEEN', cell: ({ seenAt }) => seenAt, wide: true },
+  { title: 'VERIFIED', cell: ({ seenAt }) => seenAt, wide: true },
   {
-    title: 'WAITS FOR',
+    title: 'WAITING FOR',
     cell: ({ waitsFor = '' }) =>
       waitsFor.length > CELL_LENGTH_MAX ? `${waitsFor.slice(0, CELL_LENGTH_MAX)}…` : waitsFor || null,
   },
 ]
 
-/** `2 → 3 (at-gate)`: the one that runs, the one that is declared where that is another, and why it is behind. */
+function stateCell({ state, held, unlooked }: DeploymentView): string {
+  return `${state}${held ? ' (held)' : ''}${unlooked ? ' (drift-check-failing)' : ''}`
+}
+
+/** Display names for API enum values. */
+const SHOWN_AS: Readonly<Record<string, string>> = {
+  'at-gate': 'awaiting-approval',
+  'going-back': 'rolling-back',
+  'went-back': 'rolled-back',
+}
+
+/** `2 → 3 (awaiting-approval)`: the one that runs, the one that is declared where that is another, and why it is behind. */
 function versionCell({ version, running = version, latest, behind }: DeploymentView): string | number {
   // `waiting` also stands for those that no upgrade is about to reach, and would read as a promise here.
-  const notes = [latest > version && `newest ${latest}`, behind?.is !== 'waiting' && behind?.is]
-    .filter(Boolean)
-    .join(', ')
+  const status = behind === undefined || behind.is === 'waiting' ? '' : (SHOWN_AS[behind.is] ?? behind.is)
+  const notes = [latest > version && `latest ${latest}`, status].filter(Boolean).join(', ')
   const versions = running === version ? version : `${running} → ${version}`
   return notes === '' ? versions : `${versions} (${notes})`
 }

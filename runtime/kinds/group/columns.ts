@@ -17,8 +17,8 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'SETS', cell: group => group.sets.join(','), wide: true },
   { title: 'COMMITTED', cell: group => group.committed?.at },
   // Last, since scripts read the others by their place.
-  { title: 'HAS', cell: group => countOf(group, 'has') },
-  { title: 'SELECTS', cell: ({ selector }) => selector && labelsText(selector) },
+  { title: 'DELIVERED', cell: group => countOf(group, 'has') },
+  { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
 ]
 
 export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
@@ -30,17 +30,17 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'STALE', cell: node => node.stale },
   { title: 'PROGRESS', cell: node => progressText(node) },
   { title: 'SINCE', cell: node => node.since },
-  { title: 'PROGRAMS', cell: ({ processes }) => programsText(processes) },
-  { title: 'VIA', cell: node => node.via },
+  { title: 'PROCESSES', cell: ({ processes }) => programsText(processes) },
+  { title: 'JOINED-VIA', cell: node => node.via },
 ]
 
 /** Programs as their node knows them. */
 export const processColumns: readonly Column<ProcessView>[] = [
-  { title: 'PROGRAM', cell: one => one.process },
-  { title: 'STATE', cell: one => one.state },
+  { title: 'PROCESS', cell: one => one.process },
+  { title: 'STATE', cell: one => (one.state === 'refused' ? 'rejected' : one.state) },
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', cell: one => one.since },
-  { title: 'SAID', cell: one => one.said },
+  { title: 'MESSAGE', cell: one => one.said },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
   { title: 'RESTARTS', cell: one => one.restarts },
 ]
@@ -75,11 +75,11 @@ function programsText(processes: readonly ProcessView[] = []): string {
 }
 
 function progressText({ absent, progress, fallback, programs }: GroupNodeView): string | undefined {
-  if (absent === true) return 'absent: not counted until it returns'
-  if (fallback !== undefined) return `fell back from ${fallback.from}: ${fallback.reason}`
+  if (absent === true) return 'absent (rollouts do not wait for it)'
+  if (fallback !== undefined) return `fell back from revision ${fallback.from}: ${fallback.reason}`
   if (progress === undefined) return undefined
   const { revision, reason } = progress
   // The agent has done its part; that it was applied is for programs to say.
-  const phase = progress.phase === 'applied' && programs !== 'running' ? 'has it' : progress.phase
-  return reason === undefined ? `${revision} ${phase}` : `${revision} ${phase}: ${reason}`
+  const phase = progress.phase === 'applied' && programs !== 'running' ? 'delivered' : progress.phase
+  return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
 }

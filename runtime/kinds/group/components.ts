@@ -20,7 +20,7 @@ import { owningNamespace } from '../plain-kind.ts'
 export const heldPaths = array(
   object(
     { path: text(), pinned: nullable(integer), head: integer },
-    { job: text('the job that may still bring the head') },
+    { job: text('the job that may still roll out the head version') },
   ),
 )
 
@@ -31,10 +31,10 @@ const revision = object(
   {
     outcome: text(),
     kind: text(),
-    restores: { ...integer, description: 'the revision whose content it put back' },
+    restores: { ...integer, description: 'the earlier revision whose content this revision restores' },
     job: text(),
     by: text(),
-    reason: text('why it went back'),
+    reason: text('why the revision was rolled back'),
   },
 )
 
@@ -45,7 +45,8 @@ const rollout = object(
     policy: text(),
     by: {
       ...oneOf('programs', 'agents'),
-      description: 'whose word decides: that of agents only where no program reads the group on any node',
+      description:
+        'whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node',
     },
     phase: text(),
     job: text(),
@@ -54,33 +55,37 @@ const rollout = object(
   },
   {
     reason: text(),
-    waitsFor: text('what it waits for, as a sentence; left out where nothing is missing'),
-    unproved: text('why its policy is not proved: it is bounded, or used as unverified'),
+    waitsFor: text('a sentence that describes what the rollout is waiting for, omitted if it is not waiting'),
+    unproved: text(
+      'why the policy is not verified: its check reached a limit, or it is marked as unverified',
+    ),
     needsPerson: {
       ...boolean,
-      description: 'it goes on only when somebody resumes or promotes it, or thaws the cluster',
+      description: 'true if the rollout continues only after a resume, a promote or a thaw',
     },
     wave: object({
       index: integer,
       of: integer,
-      target: text('a number of nodes, a share, or labels'),
+      target: text('a node count, a percentage or a label selector'),
       nodes: integer,
       has: integer,
       applied: integer,
       failed: integer,
     }),
-    until: { ...time, description: 'when it goes on, or gives up, by itself' },
-    deadlineAt: { ...time, description: 'the same as `until`' },
+    until: { ...time, description: 'when the rollout automatically continues or times out' },
+    deadlineAt: { ...time, description: 'same as `until`' },
   },
 )
 
 /** What a token binds to a node, and what a group selects by. */
 export const nodeLabels = object(
   { labels: mapOf(text()) },
-  { namespace: text('whose machines; left out for those of the cluster itself') },
+  {
+    namespace: text('the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace'),
+  },
 )
 
-export const via = { ...oneOf('token', 'labels'), description: 'how the node came to the group' }
+export const via = { ...oneOf('token', 'labels'), description: 'how the node joined the group' }
 
 const group = object(
   {
@@ -95,17 +100,23 @@ const group = object(
       {
         nodes: integer,
         live: integer,
-        has: { ...integer, description: 'nodes whose agent serves what is committed' },
-        applied: { ...integer, description: 'nodes where at least one program said that it applied it' },
-        programs: { ...integer, description: 'nodes where a program is known that reads the group' },
+        has: { ...integer, description: 'the number of nodes that the committed revision was delivered to' },
+        applied: {
+          ...integer,
+          description: 'the number of nodes where at least one process acknowledged the committed revision',
+        },
+        programs: {
+          ...integer,
+          description: 'the number of nodes with a known process that reads the group',
+        },
       },
       { absent: integer },
     ),
   },
   {
     namespace: owningNamespace,
-    absentAfter: text('how long a node may be offline before the group does without it'),
-    processes: array(text('a program that each node should run')),
+    absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
+    processes: array(text('a process that every node must run')),
     selector: nodeLabels,
     reason: text(),
     candidate: ref('Revision'),
@@ -118,14 +129,14 @@ const group = object(
       ),
       description: 'the latest change of the group, if it was rolled back or failed',
     }),
-    frozen: text('since when a freeze holds up what rolls out or waits here, as a sentence'),
+    frozen: text("a sentence that describes since when a freeze has blocked this group's rollouts"),
   },
 )
 
 /** One instance of a program, as its node knows it. */
 export const processFields = {
   process: text(),
-  instance: text('empty for a program that is expected and does not run'),
+  instance: text('empty for an expected process that is not running'),
   revision: nullable(integer),
   state: oneOf('running', 'gone', 'refused', 'stale'),
   since: time,
@@ -136,8 +147,8 @@ export const optionalProcessFields = {
     'message',
     text('why the process rejected the revision, or its last output before it exited'),
   ),
-  baking: { ...boolean, description: 'true while it has not yet run the candidate for a whole bake' },
-  restarts: { ...integer, description: 'how often it restarted on the candidate' },
+  baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
+  restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
 }
 
 const groupNode = object(
@@ -155,10 +166,20 @@ const groupNode = object(
   },
   {
     via,
-    absent: { ...boolean, description: 'gone, and not counted until it returns' },
-    draining: { ...boolean, description: 'counted no more; it goes on with what it has' },
-    offered: { ...boolean, description: 'false while a rollout has not reached it' },
-    control: { ...boolean, description: 'keeps what it has, so that others are compared with it' },
+    absent: {
+      ...boolean,
+      description: 'true if the node is absent. Rollouts do not wait for it until it returns',
+    },
+    draining: {
+      ...boolean,
+      description: 'true if the node is drained. It stays on its current revision, and rollouts skip it',
+    },
+    offered: { ...boolean, description: 'false until the rollout reaches the node' },
+    control: {
+      ...boolean,
+      description:
+        'true for a control node, which stays on its current revision for comparison with the canary nodes',
+    },
     progress: object({ revision: integer, phase: text() }, { reason: text() }),
     fallback: object({ from: integer, reason: text() }),
   },

@@ -20,7 +20,7 @@ import { groupComponents } from './components.ts'
 
 type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'>
 
-const ABSENT_AFTER = `how long a node may be offline before the group does without it, as \`90m\`; ${ABSENT_AFTER_DEFAULT} unless given`
+const ABSENT_AFTER = `how long a node can be offline before rollouts stop waiting for it, such as \`90m\` (default: ${ABSENT_AFTER_DEFAULT})`
 
 /** Nodes that run the same ConfigSets, by the same policy. */
 export const group = defineKind<GroupView>({
@@ -39,11 +39,11 @@ export const group = defineKind<GroupView>({
       nodes: {
         ...nodeLabelsSchema,
         description:
-          'takes the nodes to which tokens bound all these labels, beside those that have a token of the group',
+          'selects the nodes that have all of these token labels, in addition to nodes that joined with a token for the group',
       },
       nodesOf: {
         ...pathSchema,
-        description: 'the Namespace whose machines `nodes` selects; those of the cluster itself unless given',
+        description: 'the Namespace whose nodes `nodes` selects (default: nodes that belong to no Namespace)',
       },
       processes: {
         type: 'array',
@@ -51,7 +51,7 @@ export const group = defineKind<GroupView>({
         uniqueItems: true,
         items: { type: 'string', minLength: 1, maxLength: PROCESS_NAME_LENGTH_MAX },
         description:
-          'programs that each node should run, by the names that they connect with: a node without one has not applied',
+          'the names of the processes that every node must run. A node that is missing one does not count as applied',
       },
     },
   ),
@@ -68,16 +68,16 @@ export const group = defineKind<GroupView>({
     list: (control, page) => control.groups(page),
     one: (control, name) => control.group(name),
     summaries: {
-      list: 'Groups',
-      one: 'One group: what it committed, what it rolls out, what it holds back',
+      list: 'List groups',
+      one: 'Get a group with its committed revision, rollout and held paths',
       remove: 'Delete a group',
     },
   },
   nameOf: view => view.name,
   columns: [...groupColumns, namespaceColumn],
   parts: [
-    tableOf('Why', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
-    tableOf('Held back', (view: GroupView) => view.held, heldColumns),
+    tableOf('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
+    tableOf('Held paths', (view: GroupView) => view.held, heldColumns),
     tableBelow('Nodes', 'nodes', groupNodeColumns),
     tableBelow('Revisions', 'revisions', revisionColumns, { newest: true }),
   ],
@@ -87,15 +87,18 @@ function repeatedSets(sets: readonly string[]): readonly Problem[] {
   return sets.flatMap((path, index) =>
     sets.indexOf(path) === index
       ? []
-      : [{ pointer: pointerOf(['spec', 'sets', index]), message: 'expected each path once' }],
+      : [
+          {
+            pointer: pointerOf(['spec', 'sets', index]),
+            message: 'duplicate path: list each path only once',
+          },
+        ],
   )
 }
 
 function lonelyNamespace({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
   if (nodesOf === undefined || nodes !== undefined) return []
-  return [
-    { pointer: '/spec/nodesOf', message: 'expected spec.nodes beside it, with the labels to select by' },
-  ]
+  return [{ pointer: '/spec/nodesOf', message: 'requires spec.nodes with the labels to select' }]
 }
 
 function reasonsOf({ reason, rollout, frozen }: GroupView): readonly { readonly reason: string }[] {

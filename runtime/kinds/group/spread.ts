@@ -5,8 +5,8 @@ import type { GroupView } from '../../control/views.ts'
 export interface Spread {
   readonly done: number
   readonly of: number
-  /** `applied` is said of programs; `have it` where no program reads the group and only agents speak. */
-  readonly words: 'applied' | 'have it'
+  /** `applied` is said of programs; `delivered` where no program reads the group and only agents speak. */
+  readonly words: 'applied' | 'delivered'
 }
 
 /** The nodes that a group counts: absent ones are not waited for. */
@@ -21,7 +21,7 @@ export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollou
   const told: Partial<Record<string, number>> = rollout?.counts ?? counts
   const { applied = 0, has = applied, programs = counted } = told
   if (programs > 0) return { done: applied, of: programs, words: 'applied' }
-  return { done: has, of: counted, words: 'have it' }
+  return { done: has, of: counted, words: 'delivered' }
 }
 
 /** The first program there that is not well, as people say it: `billing is gone`; undefined where all are. */
@@ -29,7 +29,7 @@ export function troubleOf(processes: readonly ProcessView[] = []): string | unde
   const one = processes.find(({ state }) => state !== 'running')
   if (one === undefined) return restartsOf(processes)
   const { process, instance, state, said } = one
-  const what = state === 'gone' && instance === '' ? 'does not run' : IN_TROUBLE[state]
+  const what = state === 'gone' && instance === '' ? 'is not running' : IN_TROUBLE[state]
   return [`${process} ${what}`, ...(said === undefined ? [] : [said])].join(': ')
 }
 
@@ -40,10 +40,10 @@ function restartsOf(processes: readonly ProcessView[]): string | undefined {
 }
 
 const IN_TROUBLE = {
-  running: 'runs',
-  gone: 'is gone',
-  refused: 'refuses',
-  stale: 'hears of no change',
+  running: 'is running',
+  gone: 'has stopped',
+  refused: 'rejected the revision',
+  stale: 'is not receiving updates',
 } as const satisfies Record<ProcessView['state'], string>
 
 /** Whether every program runs what the group has, and every agent serves it. */

@@ -20,7 +20,9 @@ const teams = { ...array(nameSchema), maxItems: TEAMS_MAX }
 
 const notify = closed(
   // A sealed one is longer than what it seals.
-  { url: { ...text('https, or http on the machine of central'), maxLength: 2 * ADDRESS_LENGTH_MAX } },
+  {
+    url: { ...text("an https URL, or an http URL on central's own host"), maxLength: 2 * ADDRESS_LENGTH_MAX },
+  },
   {
     as: oneOf('json', 'slack', 'teams'),
     events: {
@@ -39,7 +41,7 @@ export const namespace = plainKind<NamespaceSpec>({
   spec: closed(
     {},
     {
-      owner: { ...text('whom to ask'), maxLength: 256 },
+      owner: { ...text('the contact for access requests and questions'), maxLength: 256 },
       inherit: boolean,
       roles: closed({}, Object.fromEntries(ROLES.map(role => [role, teams]))),
       schema: { anyOf: [pathSchema, { type: 'object', additionalProperties: pathSchema }] },
@@ -49,7 +51,8 @@ export const namespace = plainKind<NamespaceSpec>({
       quota: {
         ...mapOf({ type: 'integer', minimum: 0 }),
         propertyNames: nameSchema,
-        description: 'how many may be below it: `deployments` of all offers, or of one by its name',
+        description:
+          'the maximum number of deployments in the Namespace: `deployments` for the total, or an offer name for that offer',
       },
       notify: { ...array(notify), maxItems: NOTIFY_MAX },
     },
@@ -87,12 +90,13 @@ function placeFault(namespace: string, place: string): string | undefined {
   if (place === '' || isPath(`${namespace}/${place}`)) return undefined
   const steps = stepsFrom(namespace, place)
   const meant = steps.join('/')
-  if (steps.length === 0) return `expected "", which is ${namespace} itself`
-  if (isPath(`${namespace}/${meant}`)) return `expected ${JSON.stringify(meant)}, the path from ${namespace}`
+  if (steps.length === 0) return `expected "" to refer to ${namespace} itself`
+  if (isPath(`${namespace}/${meant}`))
+    return `expected ${JSON.stringify(meant)}, the path relative to ${namespace}`
   if (steps.includes('..')) return `expected a path below ${namespace}, without ".."`
   if (/[*?{[]/.test(place))
-    return `expected the path of one ConfigSet from ${namespace}: a schema for all of them is "schema: /schemas/…"`
-  return `expected a path from ${namespace}, such as "stripe": lower-case letters, digits, "-", "." and "_" between slashes`
+    return `expected one ConfigSet path relative to ${namespace}, without wildcards. To use one schema for all ConfigSets, write "schema: /schemas/…"`
+  return `expected a path relative to ${namespace}, such as "stripe", with only lower-case letters, digits, "-", "." and "_" between slashes`
 }
 
 /** The names that somebody wrote, without what only looks like a path in a file system, or repeats the namespace. */

@@ -13,25 +13,25 @@ const argoOptions = closed(
   {
     namespace: shaped(
       '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
-      'a namespace for the Application, such as argocd',
+      'the namespace of the Argo CD Application, such as argocd',
     ),
-    project: shaped('^[a-z0-9][a-z0-9.-]*$', 'a project of Argo CD, such as default'),
-    destination: shaped('^\\S+$', 'a cluster of Argo CD, by its name or as https://…'),
+    project: shaped('^[a-z0-9][a-z0-9.-]*$', 'an Argo CD project, such as default'),
+    destination: shaped('^\\S+$', 'an Argo CD cluster name or https:// URL'),
   },
 )
 
 export const deliverSchema: Schema = closed(
   {
-    git: { ...nameSchema, description: 'a Source that is a Git repository' },
+    git: { ...nameSchema, description: 'the name of the Source for the target Git repository' },
     path: shaped(
       `^${FOLDER}(/${FOLDER})*$`,
-      'a folder such as staging/{name}, with no part that begins with a dot',
+      'a directory such as staging/{name}, where no component starts with a dot',
     ),
   },
   {
     argocd: {
       anyOf: [{ type: 'boolean' }, argoOptions],
-      description: 'whether an Application of Argo CD is made and followed',
+      description: 'whether to create and monitor an Argo CD Application',
     },
   },
 )
@@ -43,19 +43,21 @@ export function deliverProblems(choice: EngineChoice, pointer: string): readonly
   const { engine, module } = engineOf(choice)
   const argo = argoOf(deliver)
   const elsewhere =
-    argo?.destination !== undefined && 'cannot be read from another destination than that of the runner'
+    argo?.destination !== undefined && "is not supported when the destination is not the runner's own cluster"
   const faults = {
-    deliver: engine === 'crossplane' && 'is only for helm, kubernetes',
+    deliver: engine === 'crossplane' && 'is supported only for helm and kubernetes',
     [engine]:
       module.startsWith('/') &&
-      "expected a folder beside this file: deliver commits none of the runner's files",
+      'expected a directory relative to this manifest: deliver does not commit files from the runner',
     'deliver/path':
-      !deliver.path.includes('{name}') && 'expected {name} in it, so that each deployment has its own folder',
+      !deliver.path.includes('{name}') &&
+      'expected a path that contains {name}, so that each deployment has its own directory',
     'deliver/argocd/destination':
       /:\/\/.*[@?]/.test(argo?.destination ?? '') &&
-      'expected an address without user, password or query, since it is kept in plain',
+      'expected a URL without a user, password or query, because the URL is stored unencrypted',
     ready:
-      ready !== undefined && (argo === undefined ? 'needs argocd: a commit alone is never ready' : elsewhere),
+      ready !== undefined &&
+      (argo === undefined ? 'requires argocd: readiness cannot be checked from only a commit' : elsewhere),
     outputs: outputs !== undefined && elsewhere,
   }
   return Object.entries(faults).flatMap(([field, message]) =>

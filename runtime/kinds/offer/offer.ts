@@ -23,7 +23,7 @@ export const OFFER_FILES_MAX = 2_000
 export const OFFER_BYTES_MAX = 8 * 1024 * 1024
 
 const folder = {
-  ...text('a folder beside this file, or an absolute one on the runner'),
+  ...text('a directory relative to this manifest, or an absolute path on the runner'),
   minLength: 1,
   maxLength: 1_024,
 }
@@ -35,10 +35,7 @@ const shaped = (pattern: string, description: string) => ({ ...text(description)
 export const fileModeSchema = shaped('^0?[4-7][0-7]{2}$', 'an octal mode in quotes, such as "755"')
 
 const clusterOptions = {
-  namespace: shaped(
-    '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
-    'a namespace of Kubernetes, such as shop-staging',
-  ),
+  namespace: shaped('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$', 'a Kubernetes namespace, such as shop-staging'),
   outputs: {
     ...mapOf(
       shaped(`^[A-Z][A-Za-z0-9]*(\\.[a-z0-9.-]+)?/${OBJECT_NAME}#.+$`, 'KIND/NAME#/POINTER or KIND/NAME#KEY'),
@@ -54,23 +51,33 @@ const clusterOptions = {
     ),
     maxItems: READY_MAX,
   },
-  timeout: shaped(DURATION_PATTERN, 'a time that an apply may wait, such as 10m'),
+  timeout: shaped(DURATION_PATTERN, 'a timeout for one apply, such as 10m'),
   deliver: deliverSchema,
 }
 
 const choice = closed(
   {},
   {
-    where: { ...mapOf(text()), description: 'labels that the deployment or its namespaces must have' },
-    runners: { ...nameSchema, description: 'the group whose agents may run it' },
-    ...Object.fromEntries(ENGINES.map(name => [name, folder])),
-    values: { type: 'object', description: 'fixed values for the engine; they are not in the form' },
-    include: {
-      ...array(shaped('^[^/]', 'a folder or file, relative to this manifest')),
-      maxItems: INCLUDED_MAX,
-      description: 'more folders or files to pack with the module',
+    where: {
+      ...mapOf(text()),
+      description:
+        'the labels that the deployment or its Namespaces must have for this engine to be selected',
     },
-    binary: { ...oneOf(...TERRAFORM_BINARIES), description: 'default: tofu if it is installed' },
+    runners: { ...nameSchema, description: 'the group whose agents may run the engine' },
+    ...Object.fromEntries(ENGINES.map(name => [name, folder])),
+    values: {
+      type: 'object',
+      description: 'fixed input values for the engine that are not part of the form',
+    },
+    include: {
+      ...array(shaped('^[^/]', 'a directory or file, relative to this manifest')),
+      maxItems: INCLUDED_MAX,
+      description: 'additional directories or files to package with the module',
+    },
+    binary: {
+      ...oneOf(...TERRAFORM_BINARIES),
+      description: 'the binary to run (default: tofu if it is installed)',
+    },
     ...clusterOptions,
   },
 )
@@ -82,32 +89,42 @@ export const offer = plainKind<OfferSpec & Intervals>({
   namedBy: 'name',
   blobMember: 'files',
   spec: closed(
-    { engines: { ...array(choice), minItems: 1, maxItems: ENGINES_MAX, description: 'the first that fits' } },
     {
-      about: { ...text('what it is, and where questions go'), maxLength: 4_096 },
-      owner: { ...nameSchema, description: 'the team that may change it' },
+      engines: {
+        ...array(choice),
+        minItems: 1,
+        maxItems: ENGINES_MAX,
+        description: 'the engine options, in order. A deployment uses the first one that matches',
+      },
+    },
+    {
+      about: { ...text('a description of the offer, including where to get help'), maxLength: 4_096 },
+      owner: { ...nameSchema, description: 'the team that may change the offer' },
       for: {
         ...array(nameSchema),
         maxItems: TEAMS_MAX,
-        description: 'teams whose catalog has it; default: everyone',
+        description: 'the teams that see the offer in their catalog (default: everyone)',
       },
-      form: { type: 'object', description: 'a JSON Schema 2020-12 of what people may choose' },
+      form: { type: 'object', description: 'a JSON Schema 2020-12 for the input values of a deployment' },
       ...renamed(
         'lookEvery',
         'driftCheckInterval',
-        text('how often its deployments are checked for drift, such as 6h, or never. Default: 1d'),
+        text('the interval between drift checks, such as 6h, or never (default: 1d)'),
       ),
       upgrade: closed({
         policy: {
           ...nameSchema,
-          description: 'a gradual Policy by which each new version reaches the deployments',
+          description: 'the gradual Policy that rolls out each new version to the deployments',
         },
       }),
-      files: { ...mapOf(text()), description: 'files by their paths, in place of those beside this file' },
+      files: {
+        ...mapOf(text()),
+        description: 'file contents by path, used instead of the files next to this manifest',
+      },
       modes: {
         ...mapOf(fileModeSchema),
         maxProperties: OFFER_FILES_MAX,
-        description: 'the modes of files, by their paths',
+        description: 'file modes by path',
       },
     },
   ),
@@ -138,7 +155,7 @@ export const offer = plainKind<OfferSpec & Intervals>({
   columns: [
     { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },
     { title: 'OWNER', cell: ({ owner }) => owner },
-    { title: 'FOR', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
+    { title: 'TEAMS', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
   ],
 })
 
@@ -146,9 +163,12 @@ function optionProblems(one: EngineChoice, at: string): readonly Problem[] {
   const isForCluster = CLUSTER_ENGINES.some(name => name in one)
   const problems = Object.keys(isForCluster ? {} : clusterOptions)
     .filter(name => name in one)
-    .map(name => ({ pointer: `${at}/${name}`, message: `is only for ${CLUSTER_ENGINES.join(', ')}` }))
+    .map(name => ({
+      pointer: `${at}/${name}`,
+      message: `is supported only for ${CLUSTER_ENGINES.join(', ')}`,
+    }))
   if (one.binary !== undefined && one.terraform === undefined)
-    problems.push({ pointer: `${at}/binary`, message: 'is only for terraform' })
+    problems.push({ pointer: `${at}/binary`, message: 'is supported only for terraform' })
   if (JSON.stringify(one.values ?? {}).length > FIXED_LENGTH_MAX)
     problems.push({
       pointer: `${at}/values`,
@@ -157,7 +177,7 @@ function optionProblems(one: EngineChoice, at: string): readonly Problem[] {
   if (referencesIn(one.values ?? {}).needs.length > 0)
     problems.push({
       pointer: `${at}/values`,
-      message: 'cannot refer to an output. Use a default in the form',
+      message: 'cannot reference an output. Use a default in the form',
     })
   return problems
 }
@@ -189,7 +209,7 @@ function secretFields(schema: unknown, at: readonly Step[]): readonly Problem[] 
   const { writeOnly, format } = schema as { writeOnly?: unknown; format?: unknown }
   if (writeOnly === true || format === 'password') {
     const message =
-      'asks for a secret, which would be kept in plain: let the module make it, or read it on the runner'
+      'is a secret input, but inputs are stored unencrypted: generate the secret in the module, or read it on the runner'
     return [{ pointer: pointerOf(at), message }]
   }
   return Object.entries(schema).flatMap(([name, inner]) => secretFields(inner, [...at, name]))

@@ -30,13 +30,13 @@ const verdict = oneOf('proved', 'refuted', 'bounded')
 const scenes = {
   ...array(
     object({
-      states: array(text('the path of a state that the policy is in')),
+      states: array(text('the path of an active state of the policy')),
       nodes: array(
         object({ node: text(), is: oneOf('waiting', 'offered', 'staged', 'applied', 'rejected', 'offline') }),
       ),
     }),
   ),
-  description: 'how things stand after each line of the story in which something happens',
+  description: 'the state after each step of the trace that changes something',
 }
 const played = array(
   object({ name: text(), passed: boolean, story: array(text()), scenes }, { problem: text() }),
@@ -44,13 +44,13 @@ const played = array(
 const promises = array(
   object(
     { name: text(), verdict },
-    { means: text('what is promised'), counterExample: array(text()), scenes },
+    { means: text('a description of the guarantee'), counterExample: array(text()), scenes },
   ),
 )
 
-const bounded = text('what its verification did not look at')
+const bounded = text('what the policy check did not cover')
 const warnings = array(
-  object({ message: text('what is likely not meant') }, { story: array(text()), scenes }),
+  object({ message: text('a likely mistake in the policy') }, { story: array(text()), scenes }),
 )
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
@@ -82,12 +82,12 @@ const components = {
       builtIn: boolean,
     },
     {
-      unverified: text('why it may be used although it was refuted'),
+      unverified: text('the reason for using the policy although it failed its check'),
       bounded,
       source: fromSource,
       namespace: owningNamespace,
-      summary: text('what a built-in one does'),
-      options: { ...mapOf(anyValue), description: 'of a built-in one: the JSON Schema of `with`' },
+      summary: text('a description of a built-in policy'),
+      options: { ...mapOf(anyValue), description: 'the JSON Schema of `with`, for a built-in policy' },
     },
   ),
   PolicyVerdict: object({
@@ -107,9 +107,9 @@ const specSchema = closed(
   {
     uses: nameSchema,
     with: { type: 'object' },
-    machine: { type: 'object', description: 'a statechart of your own, in the place of `uses`' },
+    machine: { type: 'object', description: 'a custom statechart, as an alternative to `uses`' },
     unverified: {
-      ...text('why it is to be used although it is refuted'),
+      ...text('the reason for using the policy although it fails its check'),
       minLength: 1,
       maxLength: 1_000,
     },
@@ -145,9 +145,9 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       list: (control, page) => control.policies(page),
       one: (control, name) => control.policy(name),
       summaries: {
-        list: 'Policies, built in and declared',
-        one: 'One policy with its machine',
-        remove: 'Delete a declared policy',
+        list: 'List built-in and custom policies',
+        one: 'Get a policy with its statechart',
+        remove: 'Delete a custom policy',
       },
     },
     nameOf: policy => policy.name,
@@ -157,7 +157,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       { title: 'BUILT-IN', cell: policy => policy.builtIn },
       { title: 'WITH', cell: policy => JSON.stringify(policy.with) },
       {
-        title: 'DOUBT',
+        title: 'VERIFICATION',
         cell: policy => (policy.unverified ? 'unverified' : policy.bounded ? 'bounded' : ''),
       },
       { title: 'DIGEST', cell: policy => policy.digest, wide: true },
@@ -187,10 +187,10 @@ function checkPolicy(
 ): readonly Problem[] {
   const { name, uses, machine, with: options } = document
   if (known.has(name)) {
-    return [{ pointer: '/metadata/name', message: 'expected a name that no built-in policy has' }]
+    return [{ pointer: '/metadata/name', message: 'this name is reserved for a built-in policy' }]
   }
   if (machine !== undefined) return checkOwn(document, machine, checks)
-  if (uses === '') return [{ pointer: '/spec', message: 'expected `uses`, or a `machine` of your own' }]
+  if (uses === '') return [{ pointer: '/spec', message: 'expected `uses` or a custom `machine`' }]
   return checkUse({ uses, with: options }, [], known, checks)
 }
 
@@ -219,7 +219,8 @@ function checkUse(
 }
 
 function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
-  if (uses !== 'machine') return [problemAt(['uses'], 'expected either `uses` or a `machine` of your own')]
+  if (uses !== 'machine')
+    return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
   const wrong = checkMachine(machine, options).map(({ at, message, said = '', known = [] }) =>
     problemAt(['machine', ...at], `${message}${hintFor(said, known)}`),
   )

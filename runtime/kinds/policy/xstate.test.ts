@@ -150,7 +150,7 @@ test('combined guards need operands, and are not nested without end', t => {
   t.regex(withGuard({ not: ['no-nodes', 'no-nodes'] }), /expected the name of a guard/)
   t.regex(
     withGuard([...'1234567'].reduce<unknown>(not => ({ not }), 'no-nodes')),
-    /at most 6 of and, or, not/,
+    /at most 6 nested levels of and, or, not/,
   )
 })
 
@@ -172,7 +172,7 @@ test('code is read without being run, and a function in it is named with its lin
   t.regex(problemsOf(...code('() => true'))[0] ?? '', /^5 {2}expected plain data, found a function/)
   t.regex(problemsOf(...code("stateIn('a')"))[0] ?? '', /^5 {2}expected plain data, found stateIn/)
   t.regex(problemsOf(...code("'nope'"))[0] ?? '', /^5 \/states\/a\/after\/60000\/guard unknown guard nope/)
-  t.regex(problemsOf(...code('1').slice(0, 4))[0] ?? '', /^2 {2}expected the `}`/)
+  t.regex(problemsOf(...code('1').slice(0, 4))[0] ?? '', /^2 {2}expected a closing `}`/)
 })
 
 test('what is given to XState is a machine there, and is taken back as it was', t => {

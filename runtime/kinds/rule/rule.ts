@@ -41,17 +41,25 @@ export const rule = plainKind<RuleSpec>({
   spec: closed(
     {
       expression: {
-        ...text('CEL over deployment, offer, plan and by; true allows'),
+        ...text(
+          'a CEL expression over deployment, offer, plan and by. The rule allows the deployment if the result is true',
+        ),
         minLength: 1,
         maxLength: EXPRESSION_LENGTH_MAX,
       },
       message: {
-        ...text('what a person hears whose order it denies'),
+        ...text('the message that users see when the rule denies a deployment'),
         minLength: 1,
         maxLength: MESSAGE_LENGTH_MAX,
       },
     },
-    { examples: { ...array(example), maxItems: EXAMPLES_MAX, description: 'each has to come true' } },
+    {
+      examples: {
+        ...array(example),
+        maxItems: EXAMPLES_MAX,
+        description: 'test cases that the rule must pass',
+      },
+    },
   ),
   check: (spec, checks) => checks.rule(spec),
   columns: [{ title: 'MESSAGE', cell: ({ message }) => message }],

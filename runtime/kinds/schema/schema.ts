@@ -7,7 +7,9 @@ export const schema = plainKind<SchemaSpec>({
   kind: 'Schema',
   plural: 'schemas',
   namedBy: 'path',
-  spec: closed({ schema: { type: 'object', description: 'a JSON Schema 2020-12 of the entries' } }),
+  spec: closed({
+    schema: { type: 'object', description: 'a JSON Schema 2020-12 for the entries of a ConfigSet' },
+  }),
   check: ({ schema: entries }, checks) => checks.schema(entries, ['spec', 'schema']),
   columns: [
     { title: 'KEYS', cell: ({ schema: entries }) => Object.keys(entries['properties'] ?? {}).join(',') },

@@ -28,17 +28,24 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 const SSH_SHORT = /^(\w[\w.-]*@)?\w[\w.-]*:(?!:|\/\/)[^@\s]+$/
 
 const line = (description: string) => ({ ...text(description), minLength: 1, maxLength: 1_024 })
-const file = (of: string) => ({ ...line(`an absolute path on central of a file with ${of}`), pattern: '^/' })
+const file = (of: string) => ({
+  ...line(`the absolute path of a file on central that contains ${of}`),
+  pattern: '^/',
+})
 
-const url = line('a Git repository, or the absolute path of a folder on central')
+const url = line('a Git repository URL, or the absolute path of a directory on central')
 const optional = {
-  branch: { ...line(`a branch; default: ${BRANCH_DEFAULT}`), pattern: '^[^\\s*?:~^\\[\\\\]+$' },
-  path: line('the folder in it that is read, and delivered to; default: all of it'),
-  tokenFile: file('the token for https'),
-  user: line('the account of the token, for hosts that ask for one'),
-  webhookSecretFile: file('the secret of its webhooks'),
-  interval: { ...text(`a time between two looks; default: ${INTERVAL_DEFAULT}`), pattern: DURATION_PATTERN },
-  target: { ...boolean, description: 'it is only delivered to: central does not read it' },
+  branch: { ...line(`a branch name (default: ${BRANCH_DEFAULT})`), pattern: '^[^\\s*?:~^\\[\\\\]+$' },
+  path: line('the directory within the source to read from and deliver to (default: the root)'),
+  tokenFile: file('the HTTPS access token'),
+  user: line('the user name for the token, if the Git host requires one'),
+  webhookSecretFile: file('the webhook secret'),
+  interval: { ...text(`a polling interval (default: ${INTERVAL_DEFAULT})`), pattern: DURATION_PATTERN },
+  target: {
+    ...boolean,
+    description:
+      'true if the source is only a target for GitOps delivery. Central does not read manifests from it',
+  },
 }
 
 /** No message repeats the address: it may hold a password. */
@@ -49,10 +56,10 @@ function urlFault({ url: given, tokenFile }: SourceSpec): string | undefined {
   const { protocol = '', username = '', password = '', search = '', hostname = '' } = parsed ?? {}
   // Some hosts take a token in the place of the user.
   if (password !== '' || search !== '' || (username !== '' && protocol !== 'ssh:'))
-    return 'expected an address without user, password or query, since it is kept in plain: put the token into a file on central and name that as tokenFile, and its account as user'
+    return 'expected a URL without a user, password or query, because the URL is stored unencrypted: set tokenFile to a file on central that contains the token, and set user to the account name'
   if (tokenFile === undefined || protocol === 'https:' || (protocol === 'http:' && LOOPBACK.test(hostname)))
     return undefined
-  return 'expected https with a tokenFile, or http on the machine of central'
+  return "tokenFile requires an https URL, or an http URL on central's own host"
 }
 
 function check(spec: SourceSpec): readonly Problem[] {
@@ -60,14 +67,14 @@ function check(spec: SourceSpec): readonly Problem[] {
   const intervalMs = parseDuration(interval) ?? Infinity
   const faults = {
     url: urlFault(spec),
-    path: path.split('/').includes('..') ? 'expected a folder within the source, without ".."' : undefined,
+    path: path.split('/').includes('..') ? 'expected a directory within the source, without ".."' : undefined,
     interval: intervalMs < INTERVAL_MS.min || intervalMs > INTERVAL_MS.max ? 'expected 1s to 24h' : undefined,
   }
   const unused = READ_SETTINGS.filter(name => spec.target === true && name in spec).map(
     name =>
       [
         name,
-        'is not for a target: central does not read it, and runners push with Git credentials of their own',
+        'is not allowed for a target: central does not read a target, and runners push with their own Git credentials',
       ] as const,
   )
   return [...Object.entries(faults), ...unused].flatMap(([field, message]) =>
@@ -90,13 +97,18 @@ const status = object(
     state: oneOf('unknown', 'synced', 'partial', 'unreadable', 'target'),
     documents: array(object({ address: text(), file: text() }, { commit: text() })),
     problems: array(object({ file: text(), line: integer, message: text() })),
-    kept: array(object({ address: text('gone from the source, and not removed'), reason: text() })),
+    kept: array(
+      object({
+        address: text('a resource that was removed from the source but not deleted'),
+        reason: text(),
+      }),
+    ),
   },
   {
-    commit: text('the one that was read last; a plain folder has none'),
-    changedAt: { ...time, description: 'when a look last found something new' },
+    commit: text('the last commit that central read, omitted for a plain directory'),
+    changedAt: { ...time, description: 'when a poll last found a change' },
     ...renamed('lookedAt', 'polledAt', { ...time, description: 'when this central last polled the source' }),
-    failure: text('why the last look failed'),
+    failure: text('why the last poll failed'),
   },
 )
 
@@ -116,30 +128,30 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'COMMIT', cell: view => shortCommit(view.status.commit) },
   { title: 'DOCUMENTS', cell: view => view.status.documents.length },
   { title: 'CHANGED', cell: view => view.status.changedAt },
-  { title: 'LOOKED', cell: view => view.status.lookedAt },
+  { title: 'POLLED', cell: view => view.status.lookedAt },
   { title: 'URL', cell: view => view.url, wide: true },
   namespaceColumn,
-  { title: 'WHY', cell: view => troubleOf(view), sparse: true },
+  { title: 'REASON', cell: view => troubleOf(view), sparse: true },
 ]
 
 /** Why not everything is as the source says; undefined when it is. */
 export function troubleOf({ status: { failure, problems, kept } }: SourceView): string | undefined {
   const files = new Set(problems.map(problem => problem.file)).size
   const parts = [
-    files > 0 && `${files} bad ${files === 1 ? 'file' : 'files'}`,
-    kept.length > 0 && `${kept.length} gone and not removed`,
+    files > 0 && `${files} invalid ${files === 1 ? 'file' : 'files'}`,
+    kept.length > 0 && `${kept.length} not pruned`,
   ]
   return failure ?? (parts.filter(Boolean).join(', ') || undefined)
 }
 
 export const problemColumns: readonly Column<SourceProblem>[] = [
-  { title: 'AT', cell: problem => `${problem.file}:${problem.line}` },
+  { title: 'LOCATION', cell: problem => `${problem.file}:${problem.line}` },
   { title: 'PROBLEM', cell: problem => problem.message },
 ]
 
 export const keptColumns: readonly Column<KeptDocument>[] = [
   { title: 'DOCUMENT', cell: one => one.address },
-  { title: 'WHY', cell: one => one.reason },
+  { title: 'REASON', cell: one => one.reason },
 ]
 
 /** A Git repository or a folder from which the leader declares the documents of a platform. */
@@ -154,8 +166,8 @@ export const source = defineKind<SourceView>({
     dataOf('Spec', (view: SourceView) =>
       Object.fromEntries(Object.entries(view).filter(([name]) => name === 'url' || name in optional)),
     ),
-    tableOf('Bad files', (view: SourceView) => view.status.problems, problemColumns),
-    tableOf('Gone, and not removed', (view: SourceView) => view.status.kept, keptColumns),
+    tableOf('Invalid files', (view: SourceView) => view.status.problems, problemColumns),
+    tableOf('Removed from the source, but not pruned', (view: SourceView) => view.status.kept, keptColumns),
     tableOf('Documents', (view: SourceView) => view.status.documents, [
       { title: 'DOCUMENT', cell: one => one.address },
       { title: 'FILE', cell: one => one.file },

@@ -18,7 +18,7 @@ const rule: Schema = {
   minProperties: 1,
   maxProperties: CLAIMS_MAX,
   additionalProperties: claim,
-  description: 'claims of a token, each with the value that it must have or hold',
+  description: 'token claims to match. Each claim must equal or contain the specified value',
 }
 
 /** People and services that have a role together. */
@@ -30,7 +30,11 @@ export const team = plainKind<TeamSpec>({
     ...closed(
       {},
       {
-        members: { ...array(nameSchema), maxItems: MEMBERS_MAX, description: 'names of API keys' },
+        members: {
+          ...array(nameSchema),
+          maxItems: MEMBERS_MAX,
+          description: 'the names of the API keys in the team',
+        },
         claims: { ...array(rule), maxItems: RULES_MAX },
       },
     ),
@@ -38,7 +42,7 @@ export const team = plainKind<TeamSpec>({
   },
   status: {
     schema: object({
-      roles: array(object({ path: text('a namespace that the caller may see'), role: oneOf(...ROLES) })),
+      roles: array(object({ path: text('a Namespace that the caller can view'), role: oneOf(...ROLES) })),
     }),
     of: (reads, name) => ({ roles: reads.teamRoles(name) }),
   },
