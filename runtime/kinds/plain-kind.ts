@@ -129,7 +129,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       ...(shape.columns as unknown as readonly Column<DocumentView>[]),
       { title: 'VERSION', cell: view => view.version },
       { title: 'BY', cell: view => view.by, wide: true },
-      { title: 'UPDATED', cell: view => view.updatedAt },
+      { title: 'UPDATED', age: 'UPDATED', cell: view => view.updatedAt },
       sourceColumn,
       namespaceColumn,
     ],

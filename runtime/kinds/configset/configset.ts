@@ -121,5 +121,5 @@ export const historyColumns: readonly Column<HistoryView>[] = [
   { title: 'BY', cell: version => version.by },
   { title: 'JOB', cell: version => version.job },
   { title: 'DIGEST', cell: version => version.digest, wide: true },
-  { title: 'AT', cell: version => version.at },
+  { title: 'CREATED', age: 'AGE', cell: version => version.at },
 ]

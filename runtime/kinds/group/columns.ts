@@ -15,7 +15,7 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'APPLIED', cell: group => countOf(group, 'applied') },
   { title: 'HELD', cell: group => group.held.map(({ path }) => path).join(','), wide: true },
   { title: 'SETS', cell: group => group.sets.join(','), wide: true },
-  { title: 'COMMITTED', cell: group => group.committed?.at },
+  { title: 'COMMITTED', age: 'COMMITTED', cell: group => group.committed?.at },
   // Last, since scripts read the others by their place.
   { title: 'DELIVERED', cell: group => countOf(group, 'has') },
   { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
@@ -29,7 +29,7 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'ACTIVATION', cell: node => node.activation },
   { title: 'STALE', cell: node => node.stale },
   { title: 'PROGRESS', cell: node => progressText(node) },
-  { title: 'SINCE', cell: node => node.since },
+  { title: 'SINCE', age: 'SINCE', cell: node => node.since },
   { title: 'PROCESSES', cell: ({ processes }) => programsText(processes) },
   { title: 'JOINED-VIA', cell: node => node.via },
 ]
@@ -39,7 +39,7 @@ export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'PROCESS', cell: one => one.process },
   { title: 'STATE', cell: one => (one.state === 'refused' ? 'rejected' : one.state) },
   { title: 'REVISION', cell: one => one.revision },
-  { title: 'SINCE', cell: one => one.since },
+  { title: 'SINCE', age: 'SINCE', cell: one => one.since },
   { title: 'MESSAGE', cell: one => one.said },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
   { title: 'RESTARTS', cell: one => one.restarts },
@@ -52,7 +52,7 @@ export const revisionColumns: readonly Column<RevisionView>[] = [
   { title: 'BY', cell: revision => revision.by },
   { title: 'JOB', cell: revision => revision.job },
   { title: 'DIGEST', cell: revision => revision.digest, wide: true },
-  { title: 'AT', cell: revision => revision.at },
+  { title: 'CREATED', age: 'AGE', cell: revision => revision.at },
   // Last, since scripts read the others by their place.
   { title: 'RESTORES', cell: revision => revision.restores },
   { title: 'REASON', cell: revision => revision.reason },
