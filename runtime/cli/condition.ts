@@ -3,7 +3,7 @@ import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../control/
 import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../control/upgrade-views.ts'
-import { displayName } from './output/display-name.ts'
+import { displayName } from '../control/display-name.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'

@@ -15,7 +15,7 @@ import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { catalog } from './things/deployments.ts'
-import { displayName } from './output/display-name.ts'
+import { displayName } from '../control/display-name.ts'
 
 /** An upgrade takes a step a second at most. */
 const POLL_MS = 500

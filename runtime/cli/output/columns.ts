@@ -8,7 +8,7 @@ import type { AuditView, GroupOutcome, JobView, NodeView, StepView, TokenView } 
 import type { Column } from '../../kinds/column.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import { displayName } from './display-name.ts'
+import { displayName } from '../../control/display-name.ts'
 
 /** The columns of what is not declared: first its name, last its time. */
 

@@ -9,7 +9,7 @@ import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { nodeColumns } from './columns.ts'
 import { renderTable } from './print.ts'
-import { displayName } from './display-name.ts'
+import { displayName } from '../../control/display-name.ts'
 
 /** Bars in one line of history. */
 const BARS_MAX = 60

@@ -13,9 +13,10 @@ const DOCUMENTS = [
     .map(path => `docs/${path}`),
 ]
 
+const program = createKonor()
+
 /** What is wrong with a command line, or undefined. */
 function objection(line: string): string | undefined {
-  const program = createKonor()
   const words = (line.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).slice(1)
   let command: Command = program
   let values = 0

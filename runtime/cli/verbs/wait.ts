@@ -15,7 +15,7 @@ import { sleep } from '../sleep.ts'
 import { tellOnInterrupt } from '../cli-io.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
-import { displayName } from '../output/display-name.ts'
+import { displayName } from '../../control/display-name.ts'
 
 const POLL_MS = 200
 

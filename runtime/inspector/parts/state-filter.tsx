@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import { useRoute, withQuery } from '../app/route.ts'
-import { displayWord } from './display-words.ts'
+import { displayName } from '../../control/display-name.ts'
 import { Shape, type Tone, toneOf } from './status.tsx'
 
 interface StateFilterProps<Row> {
@@ -34,7 +34,7 @@ export function StateFilter<Row>({ rows, statesOf, prefix }: StateFilterProps<Ro
       {counts.map(([state, count]) => (
         <a key={state} href={hrefOf(state)} aria-current={chosen === state || undefined}>
           <Shape tone={toneOf(state)} />
-          {displayWord(state)} <b>{count.toLocaleString()}</b>
+          {displayName(state)} <b>{count.toLocaleString()}</b>
         </a>
       ))}
     </div>

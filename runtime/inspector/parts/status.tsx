@@ -1,6 +1,6 @@
 /** How something is: shape, word and colour, each of which is enough by itself. */
 
-import { displayWord } from './display-words.ts'
+import { displayName } from '../../control/display-name.ts'
 
 /** `busy` goes on by itself; `waits` does not until a person acts. Each is also a class that sets the colour. */
 export type Tone = 'good' | 'busy' | 'waits' | 'warn' | 'bad' | 'quiet'
@@ -90,7 +90,7 @@ export function Status({ is, detail, tone = toneOf(is) }: StatusProps) {
   return (
     <span class={`status ${tone}`} title={detail}>
       <Shape tone={tone} />
-      {displayWord(is)}
+      {displayName(is)}
     </span>
   )
 }

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { currentRoute, go, useRoute, withQuery } from '../app/route.ts'
-import { displayWord } from './display-words.ts'
+import { displayName } from '../../control/display-name.ts'
 import { StateFilter } from './state-filter.tsx'
 import { plural } from './words.ts'
 
@@ -83,7 +83,7 @@ export function LongTable<Row>(props: LongTableProps<Row>) {
     [rows, state, statesOf],
   )
   if (statesOf === undefined) return <PagedTable {...props} />
-  const none = `No rows in state “${displayWord(state ?? '')}”${props.isAll ? '' : ' have loaded so far'}.`
+  const none = `No rows in state “${displayName(state ?? '')}”${props.isAll ? '' : ' have loaded so far'}.`
   return (
     <>
       <StateFilter {...{ rows, statesOf, prefix }} />
@@ -162,7 +162,7 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
 
 /** A row also matches the displayed names of its states. */
 function searchText<Row>(row: Row, { wordsOf, statesOf }: LongTableProps<Row>): string {
-  return [wordsOf(row), ...(statesOf?.(row) ?? []).map(displayWord)].join(' ').toLowerCase()
+  return [wordsOf(row), ...(statesOf?.(row) ?? []).map(displayName)].join(' ').toLowerCase()
 }
 
 interface PageLinkProps {

@@ -6,7 +6,7 @@ import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Value } from '../../parts/covered.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { displayWord } from '../../parts/display-words.ts'
+import { displayName } from '../../../control/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -150,7 +150,7 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
 function programsText({ processes }: GroupNodeView): string {
   const told = processes.map(({ process, revision, state }) => {
     const applied = revision === null ? 'had not applied a revision' : `had applied revision ${revision}`
-    return `${process} ${applied}${state === 'running' ? '' : ` (${displayWord(state)})`}`
+    return `${process} ${applied}${state === 'running' ? '' : ` (${displayName(state)})`}`
   })
   return [...new Set(told)].join('; ') || 'none known'
 }

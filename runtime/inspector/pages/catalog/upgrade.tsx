@@ -8,7 +8,7 @@ import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { displayWord } from '../../parts/display-words.ts'
+import { displayName } from '../../../control/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -69,7 +69,7 @@ function Summary({ of: { state, version, reason, until, counts } }: Of) {
         Version {version} {state !== 'none' && <Status is={state} />} <Reason text={reason} />{' '}
         {until !== undefined && <Time at={until} />}
       </p>
-      <p class="quiet">{some.map(([is, count]) => `${count} ${displayWord(is)}`).join(', ')}</p>
+      <p class="quiet">{some.map(([is, count]) => `${count} ${displayName(is)}`).join(', ')}</p>
     </div>
   )
 }

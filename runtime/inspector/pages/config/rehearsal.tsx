@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import type { RehearsalView } from '../../../rehearsals/rehearsal-view.ts'
 import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { displayWord } from '../../parts/display-words.ts'
+import { displayName } from '../../../control/display-name.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
 import type { Change } from './change-commands.ts'
 import { documentOf, type SetPage } from './set-page.ts'
@@ -49,7 +49,7 @@ export function Rehearsal({ set, change }: RehearsalProps) {
           {data.runs} of {data.wanted} runs:{' '}
           {Object.entries(data.ends)
             .filter(([, count]) => count > 0)
-            .map(([end, count]) => `${count} ${displayWord(end)}`)
+            .map(([end, count]) => `${count} ${displayName(end)}`)
             .join(', ')}
         </span>
       )}

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { StandingCounts } from '../../../control/course-views.ts'
 import { type Standing, STANDINGS } from '../../../control/standing.ts'
-import { displayWord } from '../../parts/display-words.ts'
+import { displayName } from '../../../control/display-name.ts'
 import '../../styles/rollout.css'
 
 type Form = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'
@@ -23,20 +23,20 @@ const look = (words: string, form: Form, paint: string, means: string): Look => 
 })
 
 export const LOOKS: Readonly<Record<Standing, Look>> = {
-  refused: look(displayWord('refused'), 'diamond', 'ill', 'a process or the agent rejected the revision'),
-  gone: look(`process ${displayWord('gone')}`, 'diamond', 'ill', 'an expected process is not running'),
+  refused: look(displayName('refused'), 'diamond', 'ill', 'a process or the agent rejected the revision'),
+  gone: look(`process ${displayName('gone')}`, 'diamond', 'ill', 'an expected process is not running'),
   offline: look('offline', 'triangle', 'ill', 'the node is unreachable'),
   stale: look('process stale', 'triangle', 'doubt', 'a process is not receiving changes'),
   suspect: look('suspect', 'triangle', 'doubt', 'the node has not responded recently'),
   offered: look(
-    displayWord('offered'),
+    displayName('offered'),
     'frame',
     'offered',
     'the rollout has reached the node, and the agent has not staged the revision yet',
   ),
-  stored: look(displayWord('stored'), 'half', 'stored', 'the revision is on disk and not active yet'),
+  stored: look(displayName('stored'), 'half', 'stored', 'the revision is on disk and not active yet'),
   'has it': look(
-    displayWord('has it'),
+    displayName('has it'),
     'square',
     'has',
     'the agent serves the revision, and no process has acknowledged it',
@@ -44,7 +44,7 @@ export const LOOKS: Readonly<Record<Standing, Look>> = {
   applied: look('applied', 'circle', 'done', 'the processes on the node acknowledged the revision'),
   alive: look('alive', 'frame', 'done', 'the node is not in any group'),
   'not offered yet': look(
-    displayWord('not offered yet'),
+    displayName('not offered yet'),
     'dot',
     'idle',
     'the rollout has not reached the node yet',

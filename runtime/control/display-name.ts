@@ -1,5 +1,5 @@
-/** The glossary's terms for API values that keep an older name. URLs and requests still use the API value. */
-const DISPLAY_WORDS: ReadonlyMap<string, string> = new Map([
+/** The glossary's terms for API values that keep an older name. JSON, URLs and requests use the API value. */
+const DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
   ['at-gate', 'awaiting-approval'],
   ['going-back', 'rolling-back'],
   ['gone', 'not running'],
@@ -13,10 +13,11 @@ const DISPLAY_WORDS: ReadonlyMap<string, string> = new Map([
   ['stored', 'staged'],
   ['undone', 'rolled-back'],
   ['unlooked', 'drift-check-failing'],
+  ['unlooked-deployments', 'drift-check-failing'],
   ['waits for a person', 'needs action'],
   ['went-back', 'rolled-back'],
 ])
 
-export function displayWord(value: string): string {
-  return DISPLAY_WORDS.get(value) ?? value
+export function displayName(value: string): string {
+  return DISPLAY_NAMES.get(value) ?? value
 }
