@@ -4,6 +4,7 @@ import { checkLinks, checkShippedLinks } from './links.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
 import { checkSources, FILE_LINES_MAX } from './source-rules.ts'
 import { checkLeaks, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
+import { checkVocabulary } from './vocabulary.ts'
 import { checkWorldAccess, findIdleAdapters } from './world-access.ts'
 
 const files = readProjectFiles(findProjectRoot())
@@ -52,6 +53,17 @@ test('links between documents lead somewhere', t => {
 
 test('documents of the package link only to what is in it', t => {
   expectNone(t, 'Move the target to docs/, or name its path without a link:', checkShippedLinks(files))
+})
+
+test('pages and messages use no retired word', t => {
+  expectNone(t, 'Use the standard term (docs/reference/glossary.md):', checkVocabulary(files))
+})
+
+test('retired words are found in prose and strings, but not in names or code spans', t => {
+  const found = (path: string, text: string) => checkVocabulary([{ path, text }]).length
+  t.is(found('docs/a.md', 'The change goes back. The field `it said` stays.'), 1)
+  t.is(found('runtime/a.ts', "log('central is away')"), 1)
+  t.is(found('runtime/a.ts', "const said = fields.text('said')"), 0)
 })
 
 /** What the rules on sources say of one line. */
