@@ -1,6 +1,7 @@
 import { restOf } from '../vocabulary/address.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineChart, type On } from '../vocabulary/chart.ts'
+import { defineChart, type On, type Stamped } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction } from '../vocabulary/instruction.ts'
 
 /** Alerts that are over and stay readable; older ones are in the journal. */
@@ -148,7 +149,12 @@ export const alertChart = defineChart<AlertContext & { readonly targets: readonl
   },
   instructions: {
     announceRaised: context => emit('alert.raised', { ...wordsOf(context) }),
-    announceCleared: context => emit('alert.cleared', { ...wordsOf(context), reason: context.reason ?? '' }),
+    announceCleared: (context, { at }: Stamped) =>
+      emit('alert.cleared', {
+        ...wordsOf(context),
+        reason: context.reason ?? '',
+        ...((at.fold ?? 0) >= SINCE.clearingNamesRaise && { raisedSeq: context.raisedSeq }),
+      }),
     announceUndelivered: ({ kind, subject }, { reason, effectKey: key }: On<AlertEvent, 'UNDELIVERED'>) =>
       emit('alert.undelivered', { kind, subject, reason, target: key.slice(key.lastIndexOf('/') + 1) }),
     oweRaised: context => owe(context, 'alert.raised', context.raisedAtMs),

@@ -16,7 +16,7 @@ import {
   WIDE_PLAN_GROUPS,
   withOutcome,
 } from './context.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 
 /** Ended jobs that stay readable; older ones are in the journal. */
 export const JOBS_KEPT_MAX = 2_000
@@ -227,7 +227,7 @@ export const jobChart = defineChart<Context>({
     }),
     noteStaleFailure: (_, { at }: Stamped) => ({ reason: storedText(at).groupKeptChanging }),
     notePaused: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
-    noteFailure: ({ outcomes }) => ({ reason: failureOf(outcomes) }),
+    noteFailure: ({ outcomes }, { at }: Stamped) => ({ reason: failureOf(outcomes, storedText(at)) }),
     noteStack: ({ stackOutcomes = [] }, { path, outcome, reason, rollout }: On<JobEvent, 'STACK_ENDED'>) => ({
       stackOutcomes: [...stackOutcomes, { path, outcome, reason, rollout }],
     }),
@@ -236,11 +236,11 @@ export const jobChart = defineChart<Context>({
         ? logs.map(one => (one.id === part.id ? part : one))
         : [...logs, part],
     }),
-    noteStackFailure: ({ outcomes, stackOutcomes = [] }) => {
-      const reasons = stackOutcomes.flatMap(({ path, reason }) =>
-        reason === null ? [] : `${path}: ${reason}`,
-      )
-      return { reason: [failureOf(outcomes), ...reasons.slice(0, 5)].filter(Boolean).join('; ') }
+    noteStackFailure: ({ outcomes, stackOutcomes = [] }, { at }: Stamped) => {
+      const reasons = stackOutcomes.flatMap(one => (one.reason === null ? [] : `${one.path}: ${one.reason}`))
+      return {
+        reason: [failureOf(outcomes, storedText(at)), ...reasons.slice(0, 5)].filter(Boolean).join('; '),
+      }
     },
     noteFinished: (context, { at }: { readonly at: Stamp }) => ({
       finishedAtMs: at.wallMs,
@@ -382,10 +382,13 @@ function unchangedGroups(
     .map(group => ({ group, revision: null, outcome: 'unchanged', reason: null }))
 }
 
-function failureOf(outcomes: readonly JobOutcome[]): string {
+function failureOf(outcomes: readonly JobOutcome[], text: StoredText): string {
   return outcomes
     .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
-    .map(({ group, outcome, reason }) => `${group} ${outcome}${reason === null ? '' : ` (${reason})`}`)
+    .map(
+      ({ group, outcome, reason }) =>
+        `${group} ${reason === null ? outcome : text.outcomeWithReason(outcome, reason)}`,
+    )
     .join(', ')
 }
 

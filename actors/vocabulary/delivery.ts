@@ -1,4 +1,4 @@
-/** `deliver` of an offer: its manifests are committed, and not applied. docs/guides/platform/gitops.md has the forms. */
+/** `deliver` of an offer: its manifests are committed, not applied. See docs/guides/platform/gitops.md. */
 export type Deliver = {
   /** The name of a Source. */
   readonly git: string

@@ -126,6 +126,8 @@ export const SINCE = {
   // Version 14. Also: the policy vocabulary has `made-progress` and `mark-progress`.
   /** Stored sentences use the terms of the glossary (`stored-text.ts`). */
   standardWording: 14,
+  /** `alert.cleared` has the sequence number of the raise, which decides who may read the alert's text. */
+  clearingNamesRaise: 14,
 } as const
 
 /** The `createdSeq` of an actor that a record creates. */

@@ -1,5 +1,5 @@
-// Sentences that the fold writes into state or events. They are stored data: an old record must replay to the same bytes.
-// To reword one, raise the fold version and keep the old table.
+// Sentences that the fold writes into state or events. They are stored data: an old record must replay to the same
+// bytes. To reword one, raise the fold version and keep the old table.
 
 import { SINCE } from './fold-version.ts'
 
@@ -9,6 +9,8 @@ const CURRENT = {
   firstRevisionFailed: (reason: string) =>
     `the first revision failed (${reason}), and no earlier revision exists to roll back to`,
   noEarlierRevision: 'no earlier revision exists to roll back to',
+  outcomeWithReason: (outcome: string, reason: string) =>
+    reason === outcome ? outcome : `${outcome} (${reason})`,
   planChanged: 'the plan changed',
   planDigestDiffers: 'the plan no longer has the digest that was approved',
   groupKeptChanging: 'the group changed during every attempt to plan the job',
@@ -36,6 +38,7 @@ const BEFORE_VERSION_14: StoredText = {
   firstRevisionFailed: reason =>
     `the first revision was undone (${reason}) and there is nothing before it to go back to`,
   noEarlierRevision: 'there is nothing before it to go back to',
+  outcomeWithReason: (outcome, reason) => `${outcome} (${reason})`,
   planChanged: 'the plan moved',
   planDigestDiffers: 'the plan compiled to another digest than was agreed',
   groupKeptChanging: 'the group moved each time it was planned',

@@ -4,8 +4,8 @@ type Fields = Readonly<Record<string, unknown>>
 
 /**
  * Returns a function that copies each renamed field of a response to its new name (see `renamed`). It runs during
- * serialization, after redaction, so an alias never shows more than the old field. It follows the response schema, so it
- * never touches users' values, and skips every part that has no renamed field.
+ * serialization, after redaction, so an alias never shows more than the old field. It follows the response schema, so
+ * it never touches users' values, and skips every part that has no renamed field.
  */
 export function aliasAdder(
   components: Readonly<Record<string, Schema>>,

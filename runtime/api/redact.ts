@@ -176,7 +176,9 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
         .filter(one => reader.sees(nodeAddress(one.name)))
         .map(one => redactNode(reader, one)),
     }
-  return redactRecorded(reader.seesAll ? reader : reader.asOf(seqIn(event.id)), event)
+  // An alert can clear after its subject's name was reused. It still quotes the subject that it was raised for.
+  const seq = event.type === 'alert.cleared' ? Number(event.data['raisedSeq'] ?? 0) : seqIn(event.id)
+  return redactRecorded(reader.seesAll ? reader : reader.asOf(seq), event)
 }
 
 function redactRecorded(reader: Reader, event: EventView): EventView | undefined {

@@ -2,6 +2,7 @@
 // A new route fails here until its path parameters and its body can be filled in.
 
 import test, { type ExecutionContext } from 'ava'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { manifests } from './central.test.kit.ts'
 import { BANK, NAMED, PRIVATE, markedCluster } from './marked-cluster.test.kit.ts'
 import { type Member, outcome, twoTeams } from './two-teams.test.kit.ts'
@@ -273,6 +274,11 @@ test('a new group with the name of a deleted group gives no access to the histor
   t.is((await withKey(keys.shop)('POST', 'apply', reused, { prefer: 'wait=60' })).status, 200)
   await root('POST', 'freeze')
   await root('POST', 'thaw')
+  await pollUntil('the alerts of the deleted group are cleared', async () =>
+    (await root('GET', 'alerts?state=raised')).body.items.every(
+      ({ subject }: { subject: string }) => subject !== `group/${BANK.group}`,
+    ),
+  )
   const group = `groups/${BANK.group}`
   for (const url of [
     'jobs?',

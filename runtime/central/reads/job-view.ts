@@ -210,7 +210,7 @@ function errorOf(
   const what = outcome.outcome === 'pending' ? 'cancelled' : outcome.outcome
   return {
     code: 'KONOR_ENGINE_NOT_COMMITTED',
-    message: outcome.reason === null ? what : `${what}: ${outcome.reason}`,
+    message: (outcome.reason ?? what) === what ? what : `${what}: ${outcome.reason}`,
   }
 }
 
