@@ -272,13 +272,12 @@ test('a new group with the name of a deleted group gives no access to the histor
   await bank('DELETE', `groups/${BANK.group}?force=true`, undefined, { prefer: 'wait=60' })
   const reused = manifests(`Group ${BANK.group} { sets: [/shop/app], policy: eventual }`)
   t.is((await withKey(keys.shop)('POST', 'apply', reused, { prefer: 'wait=60' })).status, 200)
+  await pollUntil(
+    "the deleted group's alert is cleared",
+    async () => (await root('GET', 'alerts?state=cleared&kind=failed-rollout')).body.items[0],
+  )
   await root('POST', 'freeze')
   await root('POST', 'thaw')
-  await pollUntil('the alerts of the deleted group are cleared', async () =>
-    (await root('GET', 'alerts?state=raised')).body.items.every(
-      ({ subject }: { subject: string }) => subject !== `group/${BANK.group}`,
-    ),
-  )
   const group = `groups/${BANK.group}`
   for (const url of [
     'jobs?',
