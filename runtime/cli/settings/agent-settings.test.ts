@@ -36,7 +36,9 @@ test('a token file is read as Windows and a mail program left it', async t => {
 test('an error names the file of a token, and never a token that was given as a file', async t => {
   const file = join(tempDir(t), 'token')
   writeFileSync(file, TOKEN.slice(0, 72))
-  await t.throwsAsync(read(file), { message: message => message.startsWith(`the token in ${file} is cut`) })
+  await t.throwsAsync(read(file), {
+    message: message => message.startsWith(`the token in ${file} is truncated`),
+  })
   const error = await t.throwsAsync(read(TOKEN), { message: /expects a file name but got a token/ })
   t.false(error.message.includes(TOKEN.slice(7, 30)))
 })
