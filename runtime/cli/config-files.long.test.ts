@@ -57,7 +57,7 @@ test('a text that a program of YAML 1.1 would take for false is declared with a 
   writeFileSync(join(home, 'a.yaml'), `${head}spec: { entries: { debug: no, day: 2024-01-01 } }\n`)
   const { code, err } = await konor(['apply', '-f', 'a.yaml'])
   t.is(code, 0)
-  t.regex(err, /^warning: a\.yaml:4 \/spec\/entries\/debug is a text, .* true or false/m)
+  t.regex(err, /^warning: a\.yaml:4 \/spec\/entries\/debug is a string here, .* true or false/m)
   t.notRegex(err, /day/)
 })
 

@@ -111,14 +111,14 @@ test('editors order, publishers who did not order approve the plan, and others s
   t.like(await steer('promote', ana), { code: 'KONOR_REQUEST_OWN' })
   await ask('POST', 'freeze', {})
   await steer('promote', ben)
-  t.regex((await inState('changing')).waitsFor ?? '', /frozen/)
+  t.regex((await inState('changing')).waitsFor ?? '', /^konor thaw: .* froze the cluster/)
   t.deepEqual(world.effects(), [])
   await ask('POST', 'thaw', {})
   t.like(await ended(job), { state: 'succeeded' })
 
   const spec = { uses: 'postgres', with: { world: world.folder } }
   await apply('Deployment', { path: DB }, spec, dev)
-  t.regex((await inState('paused')).waitsFor ?? '', /change no resource, ordered now: for null/)
+  t.regex((await inState('paused')).waitsFor ?? '', /change no resources\. Requested settings: for null/)
   await steer('abort', dev)
   t.like(await ended(await order({}, dev)), { state: 'succeeded' }, 'the same again needs nobody')
 })

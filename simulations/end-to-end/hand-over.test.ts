@@ -41,7 +41,7 @@ testWithNats(
 
     const unknown = await first.control.send<{ detail: string }>('POST', ROUTE, { to: 'nobody:1' })
     t.like(unknown, { status: 409, body: { code: 'KONOR_ENGINE_NO_SUCCESSOR' } })
-    t.regex(unknown.body.detail, new RegExp(`no central nobody:1 .*${nameOf(second)}`))
+    t.regex(unknown.body.detail, new RegExp(`central nobody:1 is not reachable .*${nameOf(second)}`))
     const reader = { name: 'reader', readOnly: true }
     const { key } = (await first.control.send<{ key: string }>('POST', '/api/v1/keys', reader)).body
     const denied = await first.control.send('POST', ROUTE, {}, { 'X-API-Key': key })

@@ -102,7 +102,7 @@ test('status shows the wave to promote, and promote reports the bake that it ski
   const cluster = await clusterWith(t, { bake: '1h' })
   await change(cluster)
   await pollUntil('it bakes', async () => (await cluster.control.group('web')).rollout?.phase === 'baking')
-  t.regex((await cluster.konor('rollout', 'status', 'web', '--no-follow')).stderr, /web: wave 1 of 1/)
+  t.regex((await cluster.konor('rollout', 'status', 'web', '--no-follow')).stderr, /^wave 1\/1 /)
   const { stderr } = await cluster.konor('rollout', 'promote', 'web', '--wave', '1')
   t.regex(stderr, /promote skipped the rest of the bake of wave 1/)
 })

@@ -14,7 +14,7 @@ test('a rule that is declared while a plan waits at the gate holds against its p
   await apply('Rule', { path: '/rules/keep' }, spec)
   await apply('Namespace', { path: '/shop' }, { approvals: 0, rules: ['/rules/keep'] })
   await steer('promote')
-  t.regex((await ended(job)).reason ?? '', /rule \/rules\/keep denies it: Nothing is replaced here/)
+  t.regex((await ended(job)).reason ?? '', /denied by rule \/rules\/keep: Nothing is replaced here/)
   t.deepEqual((await inState('failed')).outputs, outputs)
   const { deployments } = (await diff({ size: 'large' })) as unknown as { deployments: EnginePlanView[] }
   t.deepEqual(deployments[0]?.denied, ['rule /rules/keep denies it: Nothing is replaced here.'])

@@ -1,4 +1,4 @@
-import { deploymentOutcome, enginePreview } from '../../kinds/deployment/components.ts'
+import { enginePreview } from '../../kinds/deployment/components.ts'
 import { nodeLabels, processFields, via, optionalProcessFields } from '../../kinds/group/components.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { APP_STATES } from '../../links/protocol.ts'
@@ -20,14 +20,13 @@ import {
   renamed,
 } from '../../manifest/json-schema.ts'
 import { analyticsComponents } from './analytics-components.ts'
+import { index, job, warnings } from './job-components.ts'
 
-const index = text('TIMELINE-SEQ')
 /** Where a change of single keys begins. */
 export const startVersion: Schema = {
   ...integer,
   description: 'the base version for the change, if groups run different versions',
 }
-const codedError = object({ code: text(), message: text() })
 const entryDiff = object(
   { key: text(), op: oneOf('added', 'changed', 'removed') },
   {
@@ -41,32 +40,6 @@ const entryDiff = object(
   },
 )
 
-const step = object(
-  {
-    id: text(),
-    kind: text(),
-    target: text('an actor address'),
-    state: oneOf('pending', 'running', 'paused', 'succeeded', 'failed', 'cancelled'),
-    attempts: integer,
-  },
-  { nextAt: time, error: codedError },
-)
-
-const groupOutcome = object(
-  {
-    group: text(),
-    revision: nullable(integer),
-    outcome: oneOf('pending', 'committed', 'rolled-back', 'aborted', 'unchanged', 'failed'),
-  },
-  {
-    undone: {
-      ...integer,
-      description: 'the revision that was rolled back. `revision` is then its replacement',
-    },
-    reason: text(),
-  },
-)
-
 /** What becomes of values in an edit of keys. */
 export const sealing = {
   seal: {
@@ -75,42 +48,6 @@ export const sealing = {
   },
   unseal: { ...array(text()), description: 'sealed keys in `set` to store as plaintext' },
 }
-
-/** In answers to writes. */
-const warnings = array(text('a warning about input that is valid but probably a mistake'))
-
-const job = object(
-  {
-    id: text(),
-    kind: text(),
-    state: oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled'),
-    plan: object({ digest: nullable(digest), steps: array(step) }),
-    groups: array(groupOutcome),
-    createdAt: time,
-    by: text('the caller: `key/ID` or `system`'),
-    index,
-  },
-  {
-    reason: text(),
-    deployments: array(deploymentOutcome),
-    needsPerson: {
-      ...boolean,
-      description: 'true if the job continues only after a resume, a promote or a thaw',
-    },
-    blockedBy: object(
-      { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
-      { command: text('the command that ends the wait') },
-    ),
-    summary: text(
-      'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
-    ),
-    supersededBy: text('the ID of the job that replaced this one'),
-    finishedAt: time,
-    message: text('the change message'),
-    traceId: text('W3C trace id'),
-    warnings,
-  },
-)
 
 const problem = object(
   {

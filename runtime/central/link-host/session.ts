@@ -328,11 +328,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     this.#messages--
     if (!feed.names(this, message.digest)) {
       this.#messages++
-      return this.#refuseFetch(
-        message,
-        'KONOR_LINK_BLOB_REFUSED',
-        "the blob is not part of this node's desired state",
-      )
+      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_REFUSED', 'this node may not download the blob')
     }
     if (this.#fetches >= LINK_FETCHES_MAX)
       return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
@@ -386,9 +382,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   /** What an agent waits for and never asks for again: where there is no room for it, the agent must begin anew. */
   #greetWith(message: CentralMessage): void {
     if (this.link.send(encodeCentralMessage(message))) return
-    this.link.close(
-      new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: the link's send buffer is full`),
-    )
+    this.link.close(new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: send buffer full`))
   }
 
   /** Small answers. A queue that is too full for one belongs to a peer that does not read: it repeats what it needs. */

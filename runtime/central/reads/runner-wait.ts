@@ -41,7 +41,8 @@ function runnerText(view: StateView, stack: StackContext): string {
   const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
   if (task?.isAssigned === true) {
     const doing = task.abortedBy === null ? task.do : 'stop'
-    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`}`
+    const status = liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`
+    return `${engine} on ${runner?.node} to ${doing}${status}`
   }
   const needs =
     order === null

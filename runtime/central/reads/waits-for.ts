@@ -78,7 +78,8 @@ function outOfReach({ nodes }: Need, { group, counts }: PolicyContext, absent: n
     counts.offline > 0
       ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${abort}`
       : `Start more nodes, or ${abort} and lower the policy's node count`
-  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}. ${way}`
+  const status = `${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}`
+  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${status}. ${way}`
 }
 
 function areOrIs(count: number): string {

@@ -14,7 +14,7 @@ import type { Fill } from '../../journal/jetstream/log-storage.ts'
 
 /** A server whose disk is full tells its clients nothing: to them it looks like one that is away. */
 const MAYBE_FULL =
-  'If the servers are running, check their disks. After a full disk, NATS accepts no writes until you free space and restart it'
+  'If the servers are running, check their disks. A server whose disk was full accepts no writes until you free space and restart NATS'
 
 export interface LogHealthOptions {
   readonly service: JetStreamLogService

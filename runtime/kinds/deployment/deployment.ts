@@ -1,5 +1,6 @@
 import type { DeploymentSpec } from '../../../actors/stack/context.ts'
 import type { DeploymentView } from '../../control/deployment-views.ts'
+import { displayName } from '../../control/display-name.ts'
 import { array, closed, oneOf, text } from '../../manifest/json-schema.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import type { Column } from '../column.ts'
@@ -85,17 +86,10 @@ function stateCell({ state, held, unlooked }: DeploymentView): string {
   return `${state}${held ? ' (held)' : ''}${unlooked ? ' (drift-check-failing)' : ''}`
 }
 
-/** Display names for API enum values. */
-const SHOWN_AS: Readonly<Record<string, string>> = {
-  'at-gate': 'awaiting-approval',
-  'going-back': 'rolling-back',
-  'went-back': 'rolled-back',
-}
-
-/** `2 → 3 (awaiting-approval)`: the one that runs, the one that is declared where that is another, and why it is behind. */
+/** `2 → 3 (awaiting-approval)`: the running version, the desired one if it differs, and why it is outdated. */
 function versionCell({ version, running = version, latest, behind }: DeploymentView): string | number {
   // `waiting` also stands for those that no upgrade is about to reach, and would read as a promise here.
-  const status = behind === undefined || behind.is === 'waiting' ? '' : (SHOWN_AS[behind.is] ?? behind.is)
+  const status = behind === undefined || behind.is === 'waiting' ? '' : displayName(behind.is)
   const notes = [latest > version && `latest ${latest}`, status].filter(Boolean).join(', ')
   const versions = running === version ? version : `${running} → ${version}`
   return notes === '' ? versions : `${versions} (${notes})`

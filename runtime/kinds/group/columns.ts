@@ -1,4 +1,5 @@
 import { labelsText } from '../../../actors/vocabulary/node-labels.ts'
+import { displayName } from '../../control/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../control/views.ts'
 import type { ProcessView } from '../../control/process-view.ts'
 import type { Column } from '../column.ts'
@@ -37,7 +38,7 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
 /** Programs as their node knows them. */
 export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'PROCESS', cell: one => one.process },
-  { title: 'STATE', cell: one => (one.state === 'refused' ? 'rejected' : one.state) },
+  { title: 'STATE', cell: one => displayName(one.state) },
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', age: 'SINCE', cell: one => one.since },
   { title: 'MESSAGE', cell: one => one.said },
