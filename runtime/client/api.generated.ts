@@ -6,9 +6,9 @@ export interface Actor {
   /** KIND/NAME */
   readonly address: string
   readonly kind: string
-  /** as people read it: `rolling.paused` */
+  /** the state in dotted form, such as `rolling.paused` */
   readonly state: string
-  /** the chart and version it was born with */
+  /** the statechart and version that the actor was created with */
   readonly machine: string
   readonly ended: boolean
   readonly changedSeq: number
@@ -19,9 +19,9 @@ export interface ActorDetail {
   /** KIND/NAME */
   readonly address: string
   readonly kind: string
-  /** as people read it: `rolling.paused` */
+  /** the state in dotted form, such as `rolling.paused` */
   readonly state: string
-  /** the chart and version it was born with */
+  /** the statechart and version that the actor was created with */
   readonly machine: string
   readonly ended: boolean
   readonly changedSeq: number
@@ -41,13 +41,13 @@ export interface ActorDetail {
 }
 
 export interface ApiKey {
-  /** its name: the audit has it as `key/ID` */
+  /** the key name, shown as `key/ID` in the audit log */
   readonly id: string
   readonly state: "active" | "revoked" | "expired"
   readonly readOnly: boolean
   readonly teams: ReadonlyArray<string>
   readonly by: string
-  /** whose it is */
+  /** the user who owns the key */
   readonly person?: string
   /** ISO 8601, UTC */
   readonly createdAt?: string
@@ -60,18 +60,20 @@ export interface App {
   readonly liveness: "alive" | "suspect" | "offline" | "left"
   readonly name: string
   readonly state: "healthy" | "deploying" | "failed" | "drifted" | "blocked" | "pinned"
-  /** the commit that the repository has */
+  /** the commit in the repository */
   readonly wanted: string | null
-  /** the commit that runs */
+  /** the running commit */
   readonly applied: string | null
-  /** why it is not as the repository says; otherwise empty */
+  /** why the application differs from the repository, or empty */
   readonly reason: string
   readonly services: ReadonlyArray<{
     readonly name: string
     readonly health: string
   }>
-  /** ISO 8601, UTC */
+  /** Use `lastSeenAt`. */
   readonly heardAt: string
+  /** ISO 8601, UTC */
+  readonly lastSeenAt?: string
 }
 
 export interface Audit {
@@ -87,9 +89,9 @@ export interface Audit {
   readonly detail: { readonly [key: string]: unknown }
   readonly code?: string
   readonly traceId?: string
-  /** from where somebody asked */
+  /** the caller's IP address */
   readonly ip?: string
-  /** why they asked */
+  /** the change message */
   readonly message?: string
 }
 
@@ -103,7 +105,7 @@ export interface CatalogEntry {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly owner?: string
-  /** what new deployments get, since the newest went back */
+  /** the version that new deployments use because the latest version was rolled back */
   readonly fallback?: number
 }
 
@@ -111,43 +113,43 @@ export interface Central {
   readonly name: string
   readonly role: "leading" | "following" | "looking"
   readonly epoch: number
-  /** where REST is */
+  /** the URL of the REST API */
   readonly url: string
   readonly behind: number
   /** ISO 8601, UTC */
   readonly since: string
-  /** why it would not take the lead now */
+  /** why this central cannot become the leader now */
   readonly unable?: string
 }
 
 export interface Check {
   readonly name: string
-  /** what must be well, written as in the `checks` of a policy */
+  /** the health checks that must all pass, in the same format as the `checks` of a policy */
   readonly all: ReadonlyArray<{
-    /** what processes report by this name */
+    /** the name of a metric that processes report */
     readonly metric: string
     readonly max?: number
     readonly min?: number
     readonly worseThanControl?: string
   } | {
-    /** a query; its highest value counts */
+    /** a PromQL query. The check uses its highest value */
     readonly prometheus: string
     readonly max?: number
     readonly min?: number
     readonly worseThanControl?: string
   } | {
-    /** a statistic of the agents, as `loopLagMs` */
+    /** an agent statistic, such as `loopLagMs` */
     readonly heartbeat: string
     readonly max?: number
     readonly min?: number
     readonly worseThanControl?: string
   } | {
-    /** a name that `konor up --check-url NAME=URL` gives, such as smoke */
+    /** a name defined by `konor up --check-url NAME=URL`, such as smoke */
     readonly url: string
     readonly max?: number
     readonly min?: number
   } | {
-    /** a name that `konor up --check-program NAME=PATH` gives, such as smoke */
+    /** a name defined by `konor up --check-program NAME=PATH`, such as smoke */
     readonly program: string
     readonly max?: number
     readonly min?: number
@@ -161,10 +163,10 @@ export interface Check {
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
-  /** the Namespace that owns it */
+  /** the Namespace that owns the resource */
   readonly namespace?: string
 }
 
@@ -179,21 +181,21 @@ export interface Dependencies {
     readonly path: string
     readonly uses: string
     readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting" | "committed" | "conflict"
-    /** one more than the last that it needs */
+    /** the position in dependency order: one more than its highest dependency */
     readonly step: number
     readonly for: ReadonlyArray<string>
-    /** why it is ready, and yet not as declared */
+    /** why a ready deployment differs from its manifest */
     readonly held?: string
-    /** it refers to one that the reader may not see */
+    /** true if it depends on a deployment that the caller cannot view */
     readonly needsOthers?: boolean
   }>
   readonly edges: ReadonlyArray<{
-    /** the one that needs */
+    /** the dependent deployment */
     readonly from: string
     readonly to: string
     readonly outputs: ReadonlyArray<string>
   }>
-  /** deployments without an edge, which are left out */
+  /** the number of deployments that are omitted because they have no edges */
   readonly unconnected: number
   readonly touches?: {
     readonly deployments: ReadonlyArray<string>
@@ -206,9 +208,9 @@ export interface Deployment {
   readonly path: string
   readonly labels: { readonly [key: string]: string }
   readonly uses: string
-  /** of the offer: the one that is declared */
+  /** the desired version of the offer */
   readonly version: number
-  /** the newest version of the offer */
+  /** the latest version of the offer */
   readonly latest: number
   readonly with: { readonly [key: string]: unknown }
   readonly for: ReadonlyArray<string>
@@ -216,7 +218,7 @@ export interface Deployment {
   readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting" | "committed" | "conflict"
   readonly actions: ReadonlyArray<"promote" | "abort" | "retry" | "undo">
   readonly engine: "terraform" | "script" | "helm" | "kubernetes" | "crossplane" | "pulumi" | "ansible"
-  /** the node that runs its engine */
+  /** the runner node that runs the engine */
   readonly on: string | null
   readonly outputs: { readonly [key: string]: unknown }
   readonly plan: {
@@ -231,29 +233,29 @@ export interface Deployment {
   readonly by: string
   /** ISO 8601, UTC */
   readonly updatedAt: string
-  /** the version with which it was last seen ready */
+  /** the offer version with which the deployment was last ready */
   readonly running?: number
-  /** why it is not with the newest version */
+  /** why the deployment is not on the latest version */
   readonly behind?: {
     readonly is: "stranded" | "at-gate" | "going-back" | "went-back" | "left-out" | "upgrading" | "waiting" | "upgraded" | "pinned" | "never" | "current"
     readonly reason: string
   }
   readonly upgrade?: "first" | "never"
-  /** its document names `version` */
+  /** true if the manifest sets `version` */
   readonly pinned?: boolean
-  /** it is only shared with the caller: all but path, offer, engine, state and outputs is left empty */
+  /** set if the deployment is only shared with the caller. All fields except path, offer, engine, state and outputs are then empty */
   readonly shared?: {
-    /** the names of its sensitive outputs */
+    /** the names of the sensitive outputs */
     readonly sealed: ReadonlyArray<string>
   }
   readonly prefix?: string
-  /** what has to happen next, and why */
+  /** what the deployment is waiting for, and why */
   readonly waitsFor?: string
-  /** what is declared was aborted, and what ran before still does */
+  /** set if the latest change was aborted and the previous configuration is still running */
   readonly held?: string
   readonly overridden?: ReadonlyArray<{
     readonly group: string
-    /** a later ConfigSet with these keys */
+    /** a later ConfigSet in the group that overrides these keys */
     readonly by: string
     readonly keys: ReadonlyArray<string>
   }>
@@ -283,7 +285,7 @@ export interface Deployment {
     readonly url: string
     readonly branch: string
     readonly folder: string
-    /** left out before the first push */
+    /** omitted before the first push */
     readonly commit?: string
     readonly argocd?: {
       /** NAMESPACE/NAME */
@@ -292,31 +294,37 @@ export interface Deployment {
       readonly health: string
       /** ISO 8601, UTC */
       readonly seenAt: string
-      /** the commit that `sync` speaks of */
+      /** the commit that `sync` refers to */
       readonly revision?: string
-      /** why it is not through */
+      /** why the sync is not complete */
       readonly message?: string
     }
-    /** without Argo CD: a sentence that says how little is known */
+    /** set when Argo CD is not used, to explain that the cluster state is not monitored */
     readonly unwatched?: string
   }
-  /** the job that rolls its newest outputs out */
+  /** the job that rolls out the latest outputs */
   readonly rollout?: string
-  /** when its engine last said that all is as ordered */
+  /** when the engine last reported that the resources match the desired state */
   readonly seenAt?: string
-  /** when a look last said how it stands, as ordered or not */
+  /** when the last drift check finished */
+  readonly driftCheckedAt?: string
+  /** Use `driftCheckedAt`. */
   readonly lookedAt?: string
-  /** when the next look for drift is due; left out where none is planned */
+  /** when the next drift check is due. Omitted if none is scheduled */
+  readonly nextDriftCheckAt?: string
+  /** Use `nextDriftCheckAt`. */
   readonly nextLookAt?: string
-  /** looks for drift fail: since when, and why */
+  /** since when drift checks have failed, and why */
+  readonly driftCheckError?: string
+  /** Use `driftCheckError`. */
   readonly unlooked?: string
 }
 
 export interface Deployments {
   readonly items: ReadonlyArray<Deployment>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
-  /** of all pages, by every filter but `state` */
+  /** counts across all pages, with every filter except `state` applied */
   readonly counts: {
     readonly ready: number
     readonly changing: number
@@ -328,7 +336,7 @@ export interface Deployments {
     readonly committed: number
     readonly conflict: number
   }
-  /** of those that are counted as ready or committed */
+  /** how many of the ready or committed deployments are held */
   readonly held: number
 }
 
@@ -359,7 +367,7 @@ export interface Diff {
       readonly action: "add" | "change" | "replace" | "destroy"
       readonly why?: string
     }>
-    /** as the engine shows it */
+    /** the plan as the engine prints it */
     readonly text: string
     /** SHA-256 */
     readonly digest?: string
@@ -372,10 +380,10 @@ export interface Diff {
     readonly denied?: ReadonlyArray<string>
   } | {
     readonly path: string
-    /** why there is no plan to show */
+    /** why no plan is available */
     readonly unplanned: string
   }>
-  /** nodes that come to a group, or lose it, because its selector changes */
+  /** the nodes that join or leave a group because its selector changes */
   readonly nodes?: ReadonlyArray<{
     readonly group: string
     readonly joining: ReadonlyArray<string>
@@ -407,7 +415,7 @@ export interface EnginePlan {
     readonly action: "add" | "change" | "replace" | "destroy"
     readonly why?: string
   }>
-  /** as the engine shows it */
+  /** the plan as the engine prints it */
   readonly text: string
   /** SHA-256 */
   readonly digest?: string
@@ -427,9 +435,9 @@ export interface EntryDiff {
   readonly before?: unknown
   /** any JSON value */
   readonly after?: unknown
-  /** the path whose value is effective after the change */
+  /** the ConfigSet that provides the effective value after the change */
   readonly from?: string
-  /** in the history of a path, of a sealed value: whether it stayed, and only its seal is new */
+  /** in a ConfigSet's history, true if a sealed value was only re-encrypted */
   readonly resealed?: boolean
 }
 
@@ -445,16 +453,16 @@ export interface Event {
 
 export interface Gossip {
   readonly preset: "lan" | "safe" | "fast" | "wan"
-  /** IP:PORT of central */
+  /** central's gossip address, as IP:PORT */
   readonly address: string
-  /** the id of central as a member */
+  /** central's gossip member ID */
   readonly member: string
   readonly localHealth: number
   readonly detectionBoundMs: number
   readonly keys: {
     readonly generation: number
     readonly phase: "settled" | "installing" | "using" | "removing"
-    /** the id of a key */
+    /** the ID of the primary key */
     readonly primary: string
     readonly ids: ReadonlyArray<string>
     readonly waitingFor: ReadonlyArray<string>
@@ -491,35 +499,43 @@ export interface Group {
     readonly path: string
     readonly pinned: number | null
     readonly head: number
-    /** the job that may still bring the head */
+    /** the job that may still roll out the head version */
     readonly job?: string
   }>
   readonly counts: {
     readonly nodes: number
     readonly live: number
-    /** nodes whose agent serves what is committed */
+    /** the number of nodes that the committed revision was delivered to */
     readonly has: number
-    /** nodes where at least one program said that it applied it */
+    /** the number of nodes where at least one process acknowledged the committed revision */
     readonly applied: number
-    /** nodes where a program is known that reads the group */
+    /** the number of nodes with a known process that reads the group */
     readonly programs: number
     readonly absent?: number
   }
-  /** the Namespace that owns it */
+  /** the Namespace that owns the resource */
   readonly namespace?: string
-  /** how long a node may be offline before the group does without it */
+  /** how long a node can be offline before rollouts stop waiting for it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
   readonly selector?: {
     readonly labels: { readonly [key: string]: string }
-    /** whose machines; left out for those of the cluster itself */
+    /** the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace */
     readonly namespace?: string
   }
   readonly reason?: string
   readonly candidate?: Revision
   readonly previous?: Revision
   readonly rollout?: Rollout
-  /** the newest change for the group, when it did not stay */
+  /** the latest change of the group, if it was rolled back or failed */
+  readonly rolledBack?: {
+    readonly job: string
+    /** rolled-back, aborted or failed */
+    readonly outcome: string
+    readonly revision?: number
+    readonly reason?: string
+  }
+  /** Use `rolledBack`. */
   readonly wentBack?: {
     readonly job: string
     /** rolled-back, aborted or failed */
@@ -527,7 +543,7 @@ export interface Group {
     readonly revision?: number
     readonly reason?: string
   }
-  /** since when a freeze holds up what rolls out or waits here, as a sentence */
+  /** a sentence that describes since when a freeze has blocked this group's rollouts */
   readonly frozen?: string
 }
 
@@ -542,31 +558,33 @@ export interface GroupNode {
   readonly stale: boolean
   readonly processes: ReadonlyArray<{
     readonly process: string
-    /** empty for a program that is expected and does not run */
+    /** empty for an expected process that is not running */
     readonly instance: string
     readonly revision: number | null
     readonly state: "running" | "gone" | "refused" | "stale"
     /** ISO 8601, UTC */
     readonly since: string
-    /** why it refused, or what it wrote before it ended */
+    /** why the process rejected the revision, or its last output before it exited */
+    readonly message?: string
+    /** Use `message`. */
     readonly said?: string
-    /** true while it has not yet run the candidate for a whole bake */
+    /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
-    /** how often it restarted on the candidate */
+    /** how many times the process restarted on the candidate */
     readonly restarts?: number
   }>
   readonly programs: "running" | "missing" | "none"
   /** ISO 8601, UTC */
   readonly since: string
-  /** how the node came to the group */
+  /** how the node joined the group */
   readonly via?: "token" | "labels"
-  /** gone, and not counted until it returns */
+  /** true if the node is absent. Rollouts do not wait for it until it returns */
   readonly absent?: boolean
-  /** counted no more; it goes on with what it has */
+  /** true if the node is drained. It stays on its current revision, and rollouts skip it */
   readonly draining?: boolean
-  /** false while a rollout has not reached it */
+  /** false until the rollout reaches the node */
   readonly offered?: boolean
-  /** keeps what it has, so that others are compared with it */
+  /** true for a control node, which stays on its current revision for comparison with the canary nodes */
   readonly control?: boolean
   readonly progress?: {
     readonly revision: number
@@ -607,7 +625,7 @@ export interface History {
   readonly job: string
   readonly changes?: ReadonlyArray<EntryDiff>
   readonly changed?: number
-  /** why it was asked for, while its job is known */
+  /** the change message, available while the job is retained */
   readonly message?: string
   readonly outcome?: {
     readonly state: string
@@ -642,13 +660,13 @@ export interface Job {
     readonly group: string
     readonly revision: number | null
     readonly outcome: "pending" | "committed" | "rolled-back" | "aborted" | "unchanged" | "failed"
-    /** the revision that went back, where `revision` is the one that came in its place */
+    /** the revision that was rolled back. `revision` is then its replacement */
     readonly undone?: number
     readonly reason?: string
   }>
   /** ISO 8601, UTC */
   readonly createdAt: string
-  /** who asked: `key/ID` or `system` */
+  /** the caller: `key/ID` or `system` */
   readonly by: string
   /** TIMELINE-SEQ */
   readonly index: string
@@ -657,10 +675,10 @@ export interface Job {
     readonly path: string
     readonly outcome: "pending" | "succeeded" | "failed" | "cancelled"
     readonly reason?: string
-    /** the job that rolls its outputs out */
+    /** the job that rolls out the deployment's outputs */
     readonly rollout?: string
   }>
-  /** it goes on only when somebody resumes or promotes it, or thaws the cluster */
+  /** true if the job continues only after a resume, a promote or a thaw */
   readonly needsPerson?: boolean
   readonly blockedBy?: {
     /** the job at the front of the queue */
@@ -670,11 +688,13 @@ export interface Job {
     /** the command that ends the wait */
     readonly command?: string
   }
-  /** a job */
+  /** What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change. */
+  readonly summary?: string
+  /** the ID of the job that replaced this one */
   readonly supersededBy?: string
   /** ISO 8601, UTC */
   readonly finishedAt?: string
-  /** why it was asked for */
+  /** the change message */
   readonly message?: string
   /** W3C trace id */
   readonly traceId?: string
@@ -708,7 +728,7 @@ export interface Key {
     /** any JSON value */
     readonly value?: unknown
   }>
-  /** why somebody should change it */
+  /** a warning that explains why this value should be changed */
   readonly warning?: string
 }
 
@@ -720,7 +740,7 @@ export interface Namespace {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly by: string
-  /** whom to ask */
+  /** the contact for access requests and questions */
   readonly owner?: string
   readonly inherit?: boolean
   readonly roles?: {
@@ -733,10 +753,10 @@ export interface Namespace {
   readonly rules?: ReadonlyArray<string>
   readonly approvals?: number
   readonly rollback?: "instant" | "approval"
-  /** how many may be below it: `deployments` of all offers, or of one by its name */
+  /** the maximum number of deployments in the Namespace: `deployments` for the total, or an offer name for that offer */
   readonly quota?: { readonly [key: string]: number }
   readonly notify?: ReadonlyArray<{
-    /** https, or http on the machine of central */
+    /** an https URL, or an http URL on central's own host */
     readonly url: string
     readonly as?: "json" | "slack" | "teams"
     readonly events?: ReadonlyArray<"submitted" | "approved" | "rejected" | "published">
@@ -744,7 +764,7 @@ export interface Namespace {
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
 }
@@ -765,87 +785,89 @@ export interface Node {
     /** SHA-256 */
     readonly digest: string | null
     readonly stale: boolean
-    /** how the node came to the group */
+    /** how the node joined the group */
     readonly via?: "token" | "labels"
   }>
   readonly processes: ReadonlyArray<{
     readonly group: string
     readonly process: string
-    /** empty for a program that is expected and does not run */
+    /** empty for an expected process that is not running */
     readonly instance: string
     readonly revision: number | null
     readonly state: "running" | "gone" | "refused" | "stale"
     /** ISO 8601, UTC */
     readonly since: string
-    /** why it refused, or what it wrote before it ended */
+    /** why the process rejected the revision, or its last output before it exited */
+    readonly message?: string
+    /** Use `message`. */
     readonly said?: string
-    /** true while it has not yet run the candidate for a whole bake */
+    /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
-    /** how often it restarted on the candidate */
+    /** how many times the process restarted on the candidate */
     readonly restarts?: number
   }>
-  /** it is forgotten when it ends */
+  /** true if central removes the node after it stops */
   readonly ephemeral?: boolean
-  /** those of `labels` that tokens bound: groups select by them */
+  /** the token labels among `labels`. Group selectors match only these */
   readonly bound?: {
     readonly labels: { readonly [key: string]: string }
-    /** whose machines; left out for those of the cluster itself */
+    /** the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace */
     readonly namespace?: string
   }
-  /** the `--name` of its agent, where that is another than the node joined with */
+  /** the agent's `--name`, if it differs from the name that the node joined with */
   readonly refusedName?: string
-  /** of its agent */
+  /** the agent version */
   readonly version?: string
-  /** to the version of this central, if it is another; builds of one release only differ */
+  /** how the agent version compares to central's, omitted if equal. Two builds of one release are `differs` */
   readonly versionSkew?: "behind" | "ahead" | "differs"
 }
 
 export interface Offer {
   readonly name: string
-  /** the first that fits */
+  /** the engine options, in order. A deployment uses the first one that matches */
   readonly engines: ReadonlyArray<{
-    /** labels that the deployment or its namespaces must have */
+    /** the labels that the deployment or its Namespaces must have for this engine to be selected */
     readonly where?: { readonly [key: string]: string }
-    /** the group whose agents may run it */
+    /** the group whose agents may run the engine */
     readonly runners?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly terraform?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly script?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly helm?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly kubernetes?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly crossplane?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly pulumi?: string
-    /** a folder beside this file, or an absolute one on the runner */
+    /** a directory relative to this manifest, or an absolute path on the runner */
     readonly ansible?: string
-    /** fixed values for the engine; they are not in the form */
+    /** fixed input values for the engine that are not part of the form */
     readonly values?: { readonly [key: string]: unknown }
-    /** more folders or files to pack with the module */
+    /** additional directories or files to package with the module */
     readonly include?: ReadonlyArray<string>
-    /** default: tofu if it is installed */
+    /** the binary to run (default: tofu if it is installed) */
     readonly binary?: "tofu" | "terraform"
-    /** a namespace of Kubernetes, such as shop-staging */
+    /** a Kubernetes namespace, such as shop-staging */
     readonly namespace?: string
     readonly outputs?: { readonly [key: string]: string }
     readonly ready?: ReadonlyArray<string>
-    /** a time that an apply may wait, such as 10m */
+    /** a timeout for one apply, such as 10m */
     readonly timeout?: string
     readonly deliver?: {
-      /** a Source that is a Git repository */
+      /** the name of the Source for the target Git repository */
       readonly git: string
-      /** a folder such as staging/{name}, with no part that begins with a dot */
+      /** a directory such as staging/{name}, where no component starts with a dot */
       readonly path: string
-      /** whether an Application of Argo CD is made and followed */
+      /** whether to create and monitor an Argo CD Application */
       readonly argocd?: boolean | {
-        /** a namespace for the Application, such as argocd */
+        /** the namespace of the Argo CD Application, such as argocd */
         readonly namespace?: string
-        /** a project of Argo CD, such as default */
+        /** an Argo CD project, such as default */
         readonly project?: string
-        /** a cluster of Argo CD, by its name or as https://… */
+        /** an Argo CD cluster name or https:// URL */
         readonly destination?: string
       }
     }
@@ -856,31 +878,33 @@ export interface Offer {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly by: string
-  /** what it is, and where questions go */
+  /** a description of the offer, including where to get help */
   readonly about?: string
-  /** the team that may change it */
+  /** the team that may change the offer */
   readonly owner?: string
-  /** teams whose catalog has it; default: everyone */
+  /** the teams that see the offer in their catalog (default: everyone) */
   readonly for?: ReadonlyArray<string>
-  /** a JSON Schema 2020-12 of what people may choose */
+  /** a JSON Schema 2020-12 for the input values of a deployment */
   readonly form?: { readonly [key: string]: unknown }
-  /** how often its deployments are looked at for drift, such as 6h, or never; default: 1d */
+  /** the interval between drift checks, such as 6h, or never (default: 1d) */
+  readonly driftCheckInterval?: string
+  /** Use `driftCheckInterval`. */
   readonly lookEvery?: string
   readonly upgrade?: {
-    /** a gradual Policy by which each new version reaches the deployments */
+    /** the gradual Policy that rolls out each new version to the deployments */
     readonly policy: string
   }
-  /** files by their paths, in place of those beside this file */
+  /** file contents by path, used instead of the files next to this manifest */
   readonly files?: { readonly [key: string]: string }
-  /** the modes of files, by their paths */
+  /** file modes by path */
   readonly modes?: { readonly [key: string]: string }
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
-  /** the Namespace that owns it */
+  /** the Namespace that owns the resource */
   readonly namespace?: string
 }
 
@@ -896,23 +920,23 @@ export interface Path {
     /** any JSON value */
     readonly value: unknown
   }>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
   readonly running?: ReadonlyArray<{
     readonly version: number
     readonly groups: ReadonlyArray<string>
   }>
-  /** what an edit can start from, the newest first */
+  /** the versions that an edit can be based on, newest first */
   readonly startsFrom?: ReadonlyArray<{
     readonly version: number
     readonly groups: ReadonlyArray<string>
   }>
   readonly rules?: {
     readonly approvals: number
-    /** the path of the schema that it has to fit */
+    /** the path of the schema that validates this ConfigSet */
     readonly schema?: string
   }
-  /** keys with why somebody should change their values */
+  /** warnings by key, for values that should be changed */
   readonly warnings?: { readonly [key: string]: string }
 }
 
@@ -932,21 +956,21 @@ export interface Policy {
   /** any JSON value */
   readonly machine: unknown
   readonly builtIn: boolean
-  /** why it may be used although it was refuted */
+  /** the reason for using the policy although it failed its check */
   readonly unverified?: string
-  /** what its verification did not look at */
+  /** what the policy check did not cover */
   readonly bounded?: string
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
-  /** the Namespace that owns it */
+  /** the Namespace that owns the resource */
   readonly namespace?: string
-  /** what a built-in one does */
+  /** a description of a built-in policy */
   readonly summary?: string
-  /** of a built-in one: the JSON Schema of `with` */
+  /** the JSON Schema of `with`, for a built-in policy */
   readonly options?: { readonly [key: string]: unknown }
 }
 
@@ -955,10 +979,10 @@ export interface PolicyVerdict {
   readonly promises: ReadonlyArray<{
     readonly name: string
     readonly verdict: "proved" | "refuted" | "bounded"
-    /** what is promised */
+    /** a description of the guarantee */
     readonly means?: string
     readonly counterExample?: ReadonlyArray<string>
-    /** how things stand after each line of the story in which something happens */
+    /** the state after each step of the trace that changes something */
     readonly scenes?: ReadonlyArray<{
       readonly states: ReadonlyArray<string>
       readonly nodes: ReadonlyArray<{
@@ -973,10 +997,10 @@ export interface PolicyVerdict {
     readonly promises: ReadonlyArray<{
       readonly name: string
       readonly verdict: "proved" | "refuted" | "bounded"
-      /** what is promised */
+      /** a description of the guarantee */
       readonly means?: string
       readonly counterExample?: ReadonlyArray<string>
-      /** how things stand after each line of the story in which something happens */
+      /** the state after each step of the trace that changes something */
       readonly scenes?: ReadonlyArray<{
         readonly states: ReadonlyArray<string>
         readonly nodes: ReadonlyArray<{
@@ -986,13 +1010,13 @@ export interface PolicyVerdict {
       }>
     }>
     readonly moments: number
-    /** what its verification did not look at */
+    /** what the policy check did not cover */
     readonly bounded?: string
     readonly warnings?: ReadonlyArray<{
-      /** what is likely not meant */
+      /** a likely mistake in the policy */
       readonly message: string
       readonly story?: ReadonlyArray<string>
-      /** how things stand after each line of the story in which something happens */
+      /** the state after each step of the trace that changes something */
       readonly scenes?: ReadonlyArray<{
         readonly states: ReadonlyArray<string>
         readonly nodes: ReadonlyArray<{
@@ -1005,7 +1029,7 @@ export interface PolicyVerdict {
       readonly name: string
       readonly passed: boolean
       readonly story: ReadonlyArray<string>
-      /** how things stand after each line of the story in which something happens */
+      /** the state after each step of the trace that changes something */
       readonly scenes: ReadonlyArray<{
         readonly states: ReadonlyArray<string>
         readonly nodes: ReadonlyArray<{
@@ -1043,7 +1067,7 @@ export interface Problem {
 export interface Quota {
   readonly path: string
   readonly limits: ReadonlyArray<{
-    /** `deployments`, or an offer */
+    /** `deployments` for the total, or the name of an offer */
     readonly of: string
     readonly max: number
     readonly used: number
@@ -1081,11 +1105,11 @@ export interface Request {
     readonly path: string
     readonly set: { readonly [key: string]: unknown }
     readonly remove: ReadonlyArray<string>
-    /** the version that the change starts from, where groups run different ones */
+    /** the base version for the change, if groups run different versions */
     readonly from?: number
-    /** keys to seal, set here or there already; they stay sealed */
+    /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
-    /** keys of `set` to have in plain, though they were sealed */
+    /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
   }>
   readonly plan: {
@@ -1110,17 +1134,17 @@ export interface Request {
   /** ISO 8601, UTC */
   readonly changedAt: string
   readonly affects?: ReadonlyArray<string>
-  /** manifests; a list leaves out those over 1 MiB */
+  /** the manifests. List responses omit manifests over 1 MiB */
   readonly documents?: string
   readonly reason?: string
   readonly job?: string
   readonly warnings?: ReadonlyArray<string>
-  /** steps that you may not take, each with the reason */
+  /** the actions that the caller may not perform, each with the reason */
   readonly unless?: { readonly [key: string]: string }
 }
 
 export interface Reset {
-  /** TIMELINE-SEQ.K: where the events go on */
+  /** the position where the stream continues, as TIMELINE-SEQ.K */
   readonly id: string
   readonly groups: ReadonlyArray<Group>
   readonly nodes: ReadonlyArray<Node>
@@ -1139,11 +1163,11 @@ export interface Revision {
   } }
   readonly outcome?: string
   readonly kind?: string
-  /** the revision whose content it put back */
+  /** the earlier revision whose content this revision restores */
   readonly restores?: number
   readonly job?: string
   readonly by?: string
-  /** why it went back */
+  /** why the revision was rolled back */
   readonly reason?: string
 }
 
@@ -1151,7 +1175,7 @@ export interface Rollout {
   readonly revision: number
   readonly state: string
   readonly policy: string
-  /** whose word decides: that of agents only where no program reads the group on any node */
+  /** whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node */
   readonly by: "programs" | "agents"
   readonly phase: string
   readonly job: string
@@ -1159,33 +1183,33 @@ export interface Rollout {
   /** ISO 8601, UTC */
   readonly startedAt: string
   readonly reason?: string
-  /** what it waits for, as a sentence; left out where nothing is missing */
+  /** a sentence that describes what the rollout is waiting for, omitted if it is not waiting */
   readonly waitsFor?: string
-  /** why its policy is not proved: it is bounded, or used as unverified */
+  /** why the policy is not verified: its check reached a limit, or it is marked as unverified */
   readonly unproved?: string
-  /** it goes on only when somebody resumes or promotes it, or thaws the cluster */
+  /** true if the rollout continues only after a resume, a promote or a thaw */
   readonly needsPerson?: boolean
   readonly wave?: {
     readonly index: number
     readonly of: number
-    /** a number of nodes, a share, or labels */
+    /** a node count, a percentage or a label selector */
     readonly target: string
     readonly nodes: number
     readonly has: number
     readonly applied: number
     readonly failed: number
   }
-  /** when it goes on, or gives up, by itself */
+  /** when the rollout automatically continues or times out */
   readonly until?: string
-  /** the same as `until` */
+  /** same as `until` */
   readonly deadlineAt?: string
 }
 
 export interface Rule {
   readonly path: string
-  /** CEL over deployment, offer, plan and by; true allows */
+  /** a CEL expression over deployment, offer, plan and by. The rule allows the deployment if the result is true */
   readonly expression: string
-  /** what a person hears whose order it denies */
+  /** the message that users see when the rule denies a deployment */
   readonly message: string
   readonly kind: string
   readonly labels: { readonly [key: string]: string }
@@ -1193,7 +1217,7 @@ export interface Rule {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly by: string
-  /** each has to come true */
+  /** test cases that the rule must pass */
   readonly examples?: ReadonlyArray<{
     readonly name: string
     readonly expect: "allow" | "deny"
@@ -1234,14 +1258,14 @@ export interface Rule {
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
 }
 
 export interface Schema {
   readonly path: string
-  /** a JSON Schema 2020-12 of the entries */
+  /** a JSON Schema 2020-12 for the entries of a ConfigSet */
   readonly schema: { readonly [key: string]: unknown }
   readonly kind: string
   readonly labels: { readonly [key: string]: string }
@@ -1252,7 +1276,7 @@ export interface Schema {
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
 }
@@ -1265,7 +1289,7 @@ export interface Source {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly by: string
-  /** a Git repository, or the absolute path of a folder on central */
+  /** a Git repository URL, or the absolute path of a directory on central */
   readonly url: string
   readonly status: {
     readonly state: "unknown" | "synced" | "partial" | "unreadable" | "target"
@@ -1280,34 +1304,36 @@ export interface Source {
       readonly message: string
     }>
     readonly kept: ReadonlyArray<{
-      /** gone from the source, and not removed */
+      /** a resource that was removed from the source but not deleted */
       readonly address: string
       readonly reason: string
     }>
-    /** the one that was read last; a plain folder has none */
+    /** the last commit that central read, omitted for a plain directory */
     readonly commit?: string
-    /** when a look last found something new */
+    /** when a poll last found a change */
     readonly changedAt?: string
-    /** when this central last looked */
+    /** when this central last polled the source */
+    readonly polledAt?: string
+    /** Use `polledAt`. */
     readonly lookedAt?: string
-    /** why the last look failed */
+    /** why the last poll failed */
     readonly failure?: string
   }
-  /** a branch; default: main */
+  /** a branch name (default: main) */
   readonly branch?: string
-  /** the folder in it that is read, and delivered to; default: all of it */
+  /** the directory within the source to read from and deliver to (default: the root) */
   readonly path?: string
-  /** an absolute path on central of a file with the token for https */
+  /** the absolute path of a file on central that contains the HTTPS access token */
   readonly tokenFile?: string
-  /** the account of the token, for hosts that ask for one */
+  /** the user name for the token, if the Git host requires one */
   readonly user?: string
-  /** an absolute path on central of a file with the secret of its webhooks */
+  /** the absolute path of a file on central that contains the webhook secret */
   readonly webhookSecretFile?: string
-  /** a time between two looks; default: 1m */
+  /** a polling interval (default: 1m) */
   readonly interval?: string
-  /** it is only delivered to: central does not read it */
+  /** true if the source is only a target for GitOps delivery. Central does not read manifests from it */
   readonly target?: boolean
-  /** the Namespace that owns it */
+  /** the Namespace that owns the resource */
   readonly namespace?: string
 }
 
@@ -1327,18 +1353,18 @@ export interface Team {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly by: string
-  /** names of API keys */
+  /** the names of the API keys in the team */
   readonly members?: ReadonlyArray<string>
   readonly claims?: ReadonlyArray<{ readonly [key: string]: string | number | boolean }>
   readonly source?: {
     readonly name: string
     readonly file: string
-    /** that brought it as it is */
+    /** the commit that last changed the resource */
     readonly commit?: string
   }
   readonly status?: {
     readonly roles: ReadonlyArray<{
-      /** a namespace that the caller may see */
+      /** a Namespace that the caller can view */
       readonly path: string
       readonly role: "viewer" | "editor" | "publisher" | "admin"
     }>
@@ -1355,43 +1381,43 @@ export interface Token {
   /** ISO 8601, UTC */
   readonly createdAt: string
   readonly by: string
-  /** that it adds */
+  /** the group that the token joins */
   readonly group?: string
-  /** why it is invalid: its group was deleted, or its creator lost the right to create it */
+  /** why the token is invalid: its group was deleted, or its creator lost the permission to create it */
   readonly reason?: string
   readonly binds?: {
     readonly labels: { readonly [key: string]: string }
-    /** whose machines; left out for those of the cluster itself */
+    /** the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace */
     readonly namespace?: string
   }
   readonly nodes?: ReadonlyArray<string>
-  /** its nodes are forgotten when they end, and give their use back */
+  /** true if central removes the token's nodes after they stop, which frees their uses */
   readonly ephemeral?: boolean
 }
 
 export interface Upgrade {
   readonly offer: string
   readonly state: "none" | "pending" | "rolling" | "paused" | "finishing" | "succeeded" | "committed" | "incomplete" | "returning" | "undone" | "stranded"
-  /** the one that it brings */
+  /** the target version of the upgrade */
   readonly version: number
-  /** the newest version of the offer */
+  /** the latest version of the offer */
   readonly latest: number
-  /** counts the upgrades of this offer */
+  /** the sequence number of this upgrade within the offer */
   readonly number: number
-  /** the one that has begun last, from 1 */
+  /** the most recently started wave, counted from 1 */
   readonly wave: number
   readonly waves: ReadonlyArray<{
     readonly reach: string
     readonly ordered: number
     readonly upgraded: number
     readonly failed: number
-    /** how many it was to add; told to the offer's owner */
+    /** the planned number of deployments in this wave, visible only to the offer's owner */
     readonly planned?: number
   }>
-  /** what it waits for, or how it ended */
+  /** what the upgrade is waiting for, or why it ended */
   readonly reason: string
   readonly needsPerson: boolean
-  /** of all deployments for the offer's owner; for others, of those that they may see */
+  /** deployment counts: the offer's owner sees all deployments, and other callers see those that they can view */
   readonly counts: {
     readonly stranded: number
     readonly "at-gate": number
@@ -1405,7 +1431,7 @@ export interface Upgrade {
     readonly never: number
     readonly current: number
   }
-  /** the first few of those behind that the caller may see */
+  /** a sample of the outdated deployments that the caller can view */
   readonly deployments: ReadonlyArray<{
     readonly path: string
     readonly is: "stranded" | "at-gate" | "going-back" | "went-back" | "left-out" | "upgrading" | "waiting" | "upgraded" | "pinned" | "never" | "current"
@@ -1414,7 +1440,7 @@ export interface Upgrade {
   }>
   readonly actions: ReadonlyArray<"start" | "pause" | "resume" | "promote" | "abort" | "retry" | "undo">
   readonly policy?: string
-  /** when its bake ends */
+  /** when the current bake ends */
   readonly until?: string
   readonly by?: string
   /** ISO 8601, UTC */
@@ -1426,12 +1452,12 @@ export interface Validation {
   readonly violations: ReadonlyArray<{
     readonly check: "order" | "form" | "reference" | "cycle" | "rights" | "quota" | "rule"
     readonly message: string
-    /** of the deployment; of a quota, its namespace */
+    /** the path of the deployment, or of the Namespace for a quota problem */
     readonly path?: string
-    /** where it stands in the document of the deployment */
+    /** the JSON pointer into the deployment's manifest */
     readonly pointer?: string
   }>
-  /** the paths in the order of making; empty where they are not valid */
+  /** the paths in creation order, empty if the deployments are invalid */
   readonly order: ReadonlyArray<string>
 }
 
@@ -1459,11 +1485,11 @@ export interface Alert {
 
 export interface NodeHealth {
   readonly name: string
-  /** healthy needs proof */
+  /** a node is `healthy` only if recent measurements confirm it */
   readonly state: "healthy" | "degraded" | "unknown"
   readonly reasons: ReadonlyArray<string>
   readonly liveness: "alive" | "suspect" | "offline" | "left"
-  /** of the agent */
+  /** the agent version */
   readonly version: string
   readonly platform: {
     readonly kind: "cloud" | "on-premises" | "unknown"
@@ -1515,12 +1541,18 @@ export interface NodeHealth {
   }
   readonly alerts: ReadonlyArray<Alert>
   /** ISO 8601, UTC */
+  readonly lastSeenAt?: string
+  /** Use `lastSeenAt`. */
   readonly heardAt?: string
   /** ISO 8601, UTC */
+  readonly lastSeenByGossipAt?: string
+  /** Use `lastSeenByGossipAt`. */
   readonly heardByGossipAt?: string
   /** ISO 8601, UTC */
+  readonly lastSeenByLinkAt?: string
+  /** Use `lastSeenByLinkAt`. */
   readonly heardByLinkAt?: string
-  /** median to its peers, as the node measured it */
+  /** the median round-trip time to peers, measured by the node */
   readonly roundTripMs?: number
   readonly centralRoundTripMs?: number
   readonly loss?: number
@@ -1552,11 +1584,11 @@ export interface VersionShare {
 
 export interface Vitals {
   readonly name: string
-  /** healthy needs proof */
+  /** a node is `healthy` only if recent measurements confirm it */
   readonly state: "healthy" | "degraded" | "unknown"
   readonly reasons: ReadonlyArray<string>
   readonly liveness: "alive" | "suspect" | "offline" | "left"
-  /** of the agent */
+  /** the agent version */
   readonly version: string
   readonly platform: {
     readonly kind: "cloud" | "on-premises" | "unknown"
@@ -1564,12 +1596,18 @@ export interface Vitals {
     readonly container: string
   }
   /** ISO 8601, UTC */
+  readonly lastSeenAt?: string
+  /** Use `lastSeenAt`. */
   readonly heardAt?: string
   /** ISO 8601, UTC */
+  readonly lastSeenByGossipAt?: string
+  /** Use `lastSeenByGossipAt`. */
   readonly heardByGossipAt?: string
   /** ISO 8601, UTC */
+  readonly lastSeenByLinkAt?: string
+  /** Use `lastSeenByLinkAt`. */
   readonly heardByLinkAt?: string
-  /** median to its peers, as the node measured it */
+  /** the median round-trip time to peers, measured by the node */
   readonly roundTripMs?: number
   readonly centralRoundTripMs?: number
   readonly loss?: number
@@ -1584,7 +1622,7 @@ export interface Vitals {
   readonly processes?: number
 }
 
-/** One document, as docs/reference/manifest.schema.json has it */
+/** One manifest document, as defined in docs/reference/manifest.schema.json */
 export interface Manifest {
   readonly apiVersion: "konorkestra/v1"
   readonly kind: string
@@ -1602,10 +1640,10 @@ export interface GetNeedsAnswer {
     readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
     readonly count: number
     readonly cases: ReadonlyArray<{
-      /** a name, a path, an id; of an alert its subject */
+      /** a name, path or ID, or the subject of an alert */
       readonly name: string
       readonly reason: string
-      /** of a rollout that nodes refuse: what it waits for */
+      /** what the rollout is waiting for, if nodes rejected it */
       readonly waits?: string
       readonly nodes?: ReadonlyArray<string>
       readonly verbs?: ReadonlyArray<"promote" | "resume" | "retry" | "abort" | "keep">
@@ -1615,7 +1653,7 @@ export interface GetNeedsAnswer {
         readonly path: string
         readonly pinned: number | null
         readonly head: number
-        /** the job that may still bring the head */
+        /** the job that may still roll out the head version */
         readonly job?: string
       }>
       readonly job?: string
@@ -1624,7 +1662,7 @@ export interface GetNeedsAnswer {
       /** ISO 8601, UTC */
       readonly at?: string
     }>
-    /** all further cases of its kind, whatever their causes */
+    /** true if the item combines all remaining cases of its kind, regardless of cause */
     readonly isRemainder?: boolean
   }>
   readonly unseen: ReadonlyArray<string>
@@ -1657,7 +1695,7 @@ export interface GetSearchAnswer {
   readonly items: ReadonlyArray<{
     readonly kind: "group" | "node" | "configset" | "key" | "deployment" | "offer" | "policy" | "person" | "request" | "job"
     readonly name: string
-    /** of a key: its ConfigSet */
+    /** the ConfigSet that contains the key */
     readonly path?: string
     readonly state?: string
     readonly detail?: string
@@ -1670,9 +1708,9 @@ export interface ManifestSources {
   readonly sources: ReadonlyArray<{
     readonly file: string
     readonly text: string
-    /** offer → path beside the manifest → base64 */
+    /** base64 file contents, by offer name and path relative to the manifest */
     readonly offers?: { readonly [key: string]: { readonly [key: string]: string } }
-    /** offer → path beside the manifest → mode */
+    /** file modes, by offer name and path relative to the manifest */
     readonly modes?: { readonly [key: string]: { readonly [key: string]: string } }
   }>
 }
@@ -1688,12 +1726,12 @@ export interface GetFleetDiffAnswer {
   readonly groups: ReadonlyArray<{
     readonly group: string
     readonly policy: string
-    /** the revision that its nodes have */
+    /** the revision that the group's nodes run */
     readonly running: number
     readonly changes?: ReadonlyArray<EntryDiff>
   }>
   readonly look?: {
-    /** nodes that have told what they run */
+    /** the number of nodes that reported their revisions */
     readonly told: number
     readonly unheard: ReadonlyArray<string>
     readonly tooOld: ReadonlyArray<string>
@@ -1733,13 +1771,13 @@ export interface PostRehearsalsBody {
 
 export interface RehearsalPage {
   readonly items: ReadonlyArray<Rehearsal>
-  /** there is one page */
+  /** always null, because the list has one page */
   readonly next: null
 }
 
 export interface JobPage {
   readonly items: ReadonlyArray<Job>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -1749,94 +1787,94 @@ export interface PostJobsIdCancelBody {
 
 export interface ConfigSetPage {
   readonly items: ReadonlyArray<ConfigSet>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PatchConfigPathListBody {
   readonly set?: { readonly [key: string]: unknown }
   readonly remove?: ReadonlyArray<string>
-  /** keys to seal, set here or there already; they stay sealed */
+  /** new or existing keys to seal. They remain sealed in later changes */
   readonly seal?: ReadonlyArray<string>
-  /** keys of `set` to have in plain, though they were sealed */
+  /** sealed keys in `set` to store as plaintext */
   readonly unseal?: ReadonlyArray<string>
 }
 
 export interface PutConfigPathKeyBody {
   /** any JSON value */
   readonly value: unknown
-  /** whether to seal it; otherwise as it was, or as its schema says */
+  /** whether to seal the value (default: unchanged, or as the schema requires) */
   readonly seal?: boolean
 }
 
 export interface HistoryPage {
   readonly items: ReadonlyArray<History>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface GroupPage {
   readonly items: ReadonlyArray<Group>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PolicyPage {
   readonly items: ReadonlyArray<Policy>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface NamespacePage {
   readonly items: ReadonlyArray<Namespace>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface SchemaPage {
   readonly items: ReadonlyArray<Schema>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface TeamPage {
   readonly items: ReadonlyArray<Team>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface CheckPage {
   readonly items: ReadonlyArray<Check>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface RulePage {
   readonly items: ReadonlyArray<Rule>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface OfferPage {
   readonly items: ReadonlyArray<Offer>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface RevisionPage {
   readonly items: ReadonlyArray<Revision>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface GroupNodePage {
   readonly items: ReadonlyArray<GroupNode>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostGroupsNameRolloutPromoteBody {
-  /** the wave to promote: 409 if the rollout is at another wave */
+  /** the wave to promote. The response is 409 if the rollout is at another wave */
   readonly wave?: number
 }
 
@@ -1848,31 +1886,31 @@ export interface PostGroupsNameRollbackBody {
   readonly to?: number
 }
 
-export interface GetGroupsNameRevisionsRevisionCourseAnswer {
+export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   readonly group: string
   readonly revision: number
   readonly waves: ReadonlyArray<{
     readonly target: string
-    /** nodes that no earlier wave had reached */
+    /** the number of nodes that this wave adds */
     readonly nodes: number
     readonly counts: ReadonlyArray<{
       /** ISO 8601, UTC */
       readonly at: string
       readonly nodes: { readonly [key: string]: number }
     }>
-    /** all nodes of a small wave; of a large one the first in trouble */
+    /** the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first */
     readonly ways: ReadonlyArray<{
       readonly node: string
       readonly steps: ReadonlyArray<{
         /** ISO 8601, UTC */
         readonly at: string
-        /** `has it`: the agent serves the revision; `applied`: a program said so */
+        /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
         readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
         readonly reason?: string
       }>
     }>
     readonly troubled: number
-    /** left out while the wave is only planned */
+    /** omitted until the wave starts */
     readonly offeredAt?: string
   }>
   readonly phases: ReadonlyArray<{
@@ -1896,13 +1934,13 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
     readonly at: string
     readonly seq: number
     readonly action: string
-    /** a principal, or `policy/NAME` */
+    /** a caller, or `policy/NAME` */
     readonly by?: string
     readonly detail?: string
   }>
-  /** why nothing, or nothing further, is known */
+  /** why the timeline is missing or incomplete */
   readonly unknown?: string
-  /** the journal is not read to the end yet: ask again */
+  /** true if central is still reading the journal. Repeat the request for the rest */
   readonly isPartial?: boolean
   /** ISO 8601, UTC */
   readonly upTo?: string
@@ -1915,7 +1953,81 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
     readonly steps: ReadonlyArray<{
       /** ISO 8601, UTC */
       readonly at: string
-      /** `has it`: the agent serves the revision; `applied`: a program said so */
+      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
+      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+      readonly reason?: string
+    }>
+  }
+}
+
+export interface GetGroupsNameRevisionsRevisionCourseAnswer {
+  readonly group: string
+  readonly revision: number
+  readonly waves: ReadonlyArray<{
+    readonly target: string
+    /** the number of nodes that this wave adds */
+    readonly nodes: number
+    readonly counts: ReadonlyArray<{
+      /** ISO 8601, UTC */
+      readonly at: string
+      readonly nodes: { readonly [key: string]: number }
+    }>
+    /** the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first */
+    readonly ways: ReadonlyArray<{
+      readonly node: string
+      readonly steps: ReadonlyArray<{
+        /** ISO 8601, UTC */
+        readonly at: string
+        /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
+        readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+        readonly reason?: string
+      }>
+    }>
+    readonly troubled: number
+    /** omitted until the wave starts */
+    readonly offeredAt?: string
+  }>
+  readonly phases: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly seq: number
+    readonly state: string
+    readonly waitsFor?: "person" | "bake"
+    /** ISO 8601, UTC */
+    readonly until?: string
+  }>
+  readonly checks: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly seq: number
+    readonly verdict: string
+    readonly findings: ReadonlyArray<string>
+  }>
+  readonly decisions: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly seq: number
+    readonly action: string
+    /** a caller, or `policy/NAME` */
+    readonly by?: string
+    readonly detail?: string
+  }>
+  /** why the timeline is missing or incomplete */
+  readonly unknown?: string
+  /** true if central is still reading the journal. Repeat the request for the rest */
+  readonly isPartial?: boolean
+  /** ISO 8601, UTC */
+  readonly upTo?: string
+  /** ISO 8601, UTC */
+  readonly endedAt?: string
+  readonly isUndone?: boolean
+  readonly leftOut?: number
+  readonly way?: {
+    readonly node: string
+    readonly steps: ReadonlyArray<{
+      /** ISO 8601, UTC */
+      readonly at: string
+      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
       readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly reason?: string
     }>
@@ -1928,8 +2040,14 @@ export interface GetNodeMapAnswer {
   readonly counts: { readonly [key: string]: number }
   readonly parts: ReadonlyArray<{
     readonly title: string
+    /** Use `statuses`. */
     readonly standings: ReadonlyArray<{
-      /** `has it`: the agent serves the revision; `applied`: a program said so */
+      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
+      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+      readonly nodes: ReadonlyArray<string>
+    }>
+    readonly statuses?: ReadonlyArray<{
+      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
       readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly nodes: ReadonlyArray<string>
     }>
@@ -1939,12 +2057,12 @@ export interface GetNodeMapAnswer {
 }
 
 export interface PostGroupsNameTokensBody {
-  /** bound to each node that joins with it: groups select by them */
+  /** token labels for each node that joins with this token. Group selectors match these labels */
   readonly labels?: { readonly [key: string]: string }
-  /** whose machines those are; of the cluster itself unless given */
+  /** the Namespace that owns the nodes (default: none) */
   readonly namespace?: string
   readonly uses?: number
-  /** its nodes are forgotten when they end; `uses` counts those at a time */
+  /** creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes */
   readonly ephemeral?: boolean
   readonly expires?: string
 }
@@ -1955,19 +2073,19 @@ export interface PostGroupsNameTokensAnswer {
   readonly uses: number
   /** ISO 8601, UTC */
   readonly expiresAt: string
-  /** where agents look for central, as the token has it */
+  /** the address of central that is embedded in the token */
   readonly address?: string
 }
 
 export interface PostTokensBody {
-  /** Lower-case letters, digits, `-`, `.`, `_`; begins and ends with a letter or digit. */
+  /** Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit. */
   readonly group?: string
-  /** bound to each node that joins with it: groups select by them */
+  /** token labels for each node that joins with this token. Group selectors match these labels */
   readonly labels?: { readonly [key: string]: string }
-  /** whose machines those are; of the cluster itself unless given */
+  /** the Namespace that owns the nodes (default: none) */
   readonly namespace?: string
   readonly uses?: number
-  /** its nodes are forgotten when they end; `uses` counts those at a time */
+  /** creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes */
   readonly ephemeral?: boolean
   readonly expires?: string
 }
@@ -1978,13 +2096,13 @@ export interface PostTokensAnswer {
   readonly uses: number
   /** ISO 8601, UTC */
   readonly expiresAt: string
-  /** where agents look for central, as the token has it */
+  /** the address of central that is embedded in the token */
   readonly address?: string
 }
 
 export interface TokenPage {
   readonly items: ReadonlyArray<Token>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -1992,7 +2110,7 @@ export interface PostKeysBody {
   readonly name: string
   readonly readOnly?: boolean
   readonly teams?: ReadonlyArray<string>
-  /** whose it is: the same person as their other keys and their tokens */
+  /** the user who owns the key. All keys and tokens of a user count as the same identity */
   readonly person?: string
   readonly expires?: string
 }
@@ -2002,7 +2120,7 @@ export interface PostKeysAnswer {
   readonly key: string
   readonly readOnly: boolean
   readonly teams: ReadonlyArray<string>
-  /** whose it is: the same person as their other keys and their tokens */
+  /** the user who owns the key. All keys and tokens of a user count as the same identity */
   readonly person?: string
   /** ISO 8601, UTC */
   readonly expiresAt?: string
@@ -2010,7 +2128,7 @@ export interface PostKeysAnswer {
 
 export interface ApiKeyPage {
   readonly items: ReadonlyArray<ApiKey>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -2019,7 +2137,7 @@ export interface PostKeysRotationAnswer {
   readonly key: string
   readonly readOnly: boolean
   readonly teams: ReadonlyArray<string>
-  /** whose it is: the same person as their other keys and their tokens */
+  /** the user who owns the key. All keys and tokens of a user count as the same identity */
   readonly person?: string
   /** ISO 8601, UTC */
   readonly expiresAt?: string
@@ -2028,15 +2146,15 @@ export interface PostKeysRotationAnswer {
 export interface PostRequestsBody {
   readonly title?: string
   readonly changes?: ReadonlyArray<{
-    /** A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`. */
+    /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
     readonly path: string
     readonly set?: { readonly [key: string]: unknown }
     readonly remove?: ReadonlyArray<string>
-    /** the version that the change starts from, where groups run different ones */
+    /** the base version for the change, if groups run different versions */
     readonly from?: number
-    /** keys to seal, set here or there already; they stay sealed */
+    /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
-    /** keys of `set` to have in plain, though they were sealed */
+    /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
@@ -2045,22 +2163,22 @@ export interface PostRequestsBody {
 
 export interface RequestPage {
   readonly items: ReadonlyArray<Request>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PutRequestsIdBody {
   readonly title?: string
   readonly changes?: ReadonlyArray<{
-    /** A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`. */
+    /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
     readonly path: string
     readonly set?: { readonly [key: string]: unknown }
     readonly remove?: ReadonlyArray<string>
-    /** the version that the change starts from, where groups run different ones */
+    /** the base version for the change, if groups run different versions */
     readonly from?: number
-    /** keys to seal, set here or there already; they stay sealed */
+    /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
-    /** keys of `set` to have in plain, though they were sealed */
+    /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
@@ -2069,31 +2187,31 @@ export interface PutRequestsIdBody {
 
 export interface PostRequestsIdSubmitBody {
   readonly reason?: string
-  /** of the plan that was looked at */
+  /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdApproveBody {
   readonly reason?: string
-  /** of the plan that was looked at */
+  /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdRejectBody {
   readonly reason?: string
-  /** of the plan that was looked at */
+  /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdWithdrawBody {
   readonly reason?: string
-  /** of the plan that was looked at */
+  /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdPublishBody {
   readonly reason?: string
-  /** why an admin does not wait for approvals */
+  /** an admin's reason for skipping approvals */
   readonly breakGlass?: string
 }
 
@@ -2105,13 +2223,13 @@ export interface GetWhoamiAnswer {
     readonly path: string
     readonly role: string
   }>
-  /** the role that a key like theirs has at paths in no Namespace, or none */
+  /** the caller's role at paths outside any Namespace, or none */
   readonly elsewhere: string
-  /** why they may not change what `about` names */
+  /** why the caller may not change the resource in `about` */
   readonly unless?: string
-  /** paths in no Namespace are for operators only */
+  /** true if only operators may access paths outside any Namespace */
   readonly strictAccess?: boolean
-  /** what they should know of their rights */
+  /** a warning about the caller's permissions */
   readonly warning?: string
 }
 
@@ -2120,14 +2238,14 @@ export interface GetSealAnswer {
     readonly id: string
     /** ISO 8601, UTC */
     readonly createdAt: string
-    /** new values are sealed with it */
+    /** true if central seals new values with this key */
     readonly isNewest: boolean
-    /** values in use that it sealed */
+    /** the number of values in use that are sealed with this key */
     readonly values: number
   }>
-  /** values in use that no key here opens */
+  /** the number of values in use that no available key can decrypt */
   readonly lost: number
-  /** ConfigSets and Namespaces that a renewal would seal anew */
+  /** the number of ConfigSets and Namespaces that a renewal would re-encrypt */
   readonly behind: number
 }
 
@@ -2135,9 +2253,9 @@ export interface PostSealKeysAnswer {
   readonly id: string
   /** ISO 8601, UTC */
   readonly createdAt: string
-  /** new values are sealed with it */
+  /** true if central seals new values with this key */
   readonly isNewest: boolean
-  /** values in use that it sealed */
+  /** the number of values in use that are sealed with this key */
   readonly values: number
 }
 
@@ -2147,67 +2265,67 @@ export interface PostSealRenewalAnswer {
     readonly path: string
     readonly reason: string
   }>
-  /** ConfigSets and Namespaces that wait for the next renewal */
+  /** the number of ConfigSets and Namespaces that remain for the next renewal */
   readonly left: number
-  /** without a job: open requests with values under an older key, which no renewal changes */
+  /** open change requests with values under an older key, which a renewal skips. Returned only if no job was started */
   readonly requests?: ReadonlyArray<string>
 }
 
 export interface PostSessionBody {
   readonly apiKey?: string
-  /** of the link that `konor ui` prints */
+  /** the code from the link that `konor ui` prints */
   readonly code?: string
-  /** the query that the identity provider sent the browser back with */
+  /** the query string of the identity provider's redirect */
   readonly returned?: string
 }
 
 export interface PostSessionAnswer {
-  /** of the API key, or of the person */
+  /** the name of the API key or user */
   readonly name: string
   readonly role: "admin" | "viewer"
-  /** what `X-Konor-CSRF` says in each write of this session */
+  /** the value to send in `X-Konor-CSRF` with every write in this session */
   readonly csrf: string
   readonly environment?: {
     readonly label: string
-    /** a colour as CSS has it */
+    /** a CSS color */
     readonly colour?: string
   }
-  /** what they should know of their rights, or of this central */
+  /** a warning about the caller's permissions or about this central */
   readonly warning?: string
 }
 
 export interface GetSessionAnswer {
-  /** of the API key, or of the person */
+  /** the name of the API key or user */
   readonly name: string
   readonly role: "admin" | "viewer"
-  /** what `X-Konor-CSRF` says in each write of this session */
+  /** the value to send in `X-Konor-CSRF` with every write in this session */
   readonly csrf: string
   readonly environment?: {
     readonly label: string
-    /** a colour as CSS has it */
+    /** a CSS color */
     readonly colour?: string
   }
-  /** what they should know of their rights, or of this central */
+  /** a warning about the caller's permissions or about this central */
   readonly warning?: string
 }
 
 export interface GetSignInAnswer {
   readonly provider?: {
-    /** its host */
+    /** the host name of the provider */
     readonly name: string
     readonly terminal?: {
       readonly issuer: string
-      /** of the public client that `konor login` signs in as */
+      /** the ID of the public OIDC client that `konor login` uses */
       readonly clientId: string
       readonly scopes: ReadonlyArray<string>
-      /** of that client, where the provider requires one; it is not confidential */
+      /** the secret of that client, if the provider requires one. It is not confidential */
       readonly clientSecret?: string
     }
   }
 }
 
 export interface PostSignInBody {
-  /** the page /sign-in, as the browser reaches it */
+  /** the URL of the /sign-in page, as seen by the browser */
   readonly returnTo: string
 }
 
@@ -2222,7 +2340,7 @@ export interface PostSessionCodesAnswer {
 }
 
 export interface PostSessionTicketsAnswer {
-  /** good once, for three minutes, at any central of the cluster */
+  /** a single-use ticket, valid for 3 minutes on any central of the cluster */
   readonly ticket: string
   readonly centrals: ReadonlyArray<Central>
 }
@@ -2232,123 +2350,123 @@ export interface PostSessionContinueBody {
 }
 
 export interface PostSessionContinueAnswer {
-  /** of the API key, or of the person */
+  /** the name of the API key or user */
   readonly name: string
   readonly role: "admin" | "viewer"
-  /** what `X-Konor-CSRF` says in each write of this session */
+  /** the value to send in `X-Konor-CSRF` with every write in this session */
   readonly csrf: string
-  /** how the browser called the central that gave the ticket */
+  /** the address that the browser used for the central that issued the ticket */
   readonly from: string
   readonly environment?: {
     readonly label: string
-    /** a colour as CSS has it */
+    /** a CSS color */
     readonly colour?: string
   }
-  /** what they should know of their rights, or of this central */
+  /** a warning about the caller's permissions or about this central */
   readonly warning?: string
 }
 
 export interface NodePage {
   readonly items: ReadonlyArray<Node>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostNodesNameForgetBody {
   /** the name of the process */
   readonly process: string
-  /** required when the process is absent from several groups */
+  /** required if the process is missing from several groups */
   readonly group?: string
 }
 
 export interface AppPage {
   readonly items: ReadonlyArray<App>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostAppsNodeNameRollbackBody {
-  /** a commit; the release before unless said */
+  /** the commit to roll back to (default: the previous release) */
   readonly to?: string
 }
 
 export interface CatalogEntryPage {
   readonly items: ReadonlyArray<CatalogEntry>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostCatalogNameRolloutStartBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
-  /** default: that of the offer, or of the upgrade before */
+  /** default: the policy of the offer, or of the previous upgrade */
   readonly policy?: string
 }
 
 export interface PostCatalogNameRolloutPauseBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
 }
 
 export interface PostCatalogNameRolloutResumeBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
 }
 
 export interface PostCatalogNameRolloutPromoteBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
 }
 
 export interface PostCatalogNameRolloutAbortBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
 }
 
 export interface PostCatalogNameRolloutRetryBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
-  /** default: that of the offer, or of the upgrade before */
+  /** default: the policy of the offer, or of the previous upgrade */
   readonly policy?: string
 }
 
 export interface PostCatalogNameRollbackBody {
-  /** of the upgrade that was looked at: refused when it is another by now */
+  /** the expected upgrade number. Central rejects the request if the current number differs */
   readonly number?: number
-  /** the wave that was looked at: refused when it is another by now */
+  /** the expected wave. Central rejects the request if the current wave differs */
   readonly wave?: number
 }
 
 export interface QuotaPage {
   readonly items: ReadonlyArray<Quota>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostDeployBody {
-  /** of the deployment */
+  /** the deployment path */
   readonly path: string
-  /** an offer of the catalog */
+  /** the name of an offer in the catalog */
   readonly uses: string
-  /** pins this version of the offer */
+  /** the offer version to pin */
   readonly version?: number
-  /** what is chosen; a value may be { "$output": "PATH#NAME" } */
+  /** the input values. Reference another deployment's output with { "$output": "PATH#NAME" } */
   readonly with?: { readonly [key: string]: unknown }
   readonly for?: ReadonlyArray<string>
   readonly share?: ReadonlyArray<string>
-  /** stands before the name of each output */
+  /** a prefix for every output name */
   readonly prefix?: string
   readonly upgrade?: "first" | "never"
   readonly labels?: { readonly [key: string]: string }
@@ -2357,22 +2475,22 @@ export interface PostDeployBody {
   readonly forceConflicts?: boolean
   /** the name of an existing Helm release */
   readonly adopt?: string
-  /** the state file in base64; at most 24 MiB */
+  /** the base64-encoded state file, at most 24 MiB */
   readonly state?: string
 }
 
 export interface PostDeployPreviewBody {
-  /** of the deployment */
+  /** the deployment path */
   readonly path: string
-  /** an offer of the catalog */
+  /** the name of an offer in the catalog */
   readonly uses: string
-  /** pins this version of the offer */
+  /** the offer version to pin */
   readonly version?: number
-  /** what is chosen; a value may be { "$output": "PATH#NAME" } */
+  /** the input values. Reference another deployment's output with { "$output": "PATH#NAME" } */
   readonly with?: { readonly [key: string]: unknown }
   readonly for?: ReadonlyArray<string>
   readonly share?: ReadonlyArray<string>
-  /** stands before the name of each output */
+  /** a prefix for every output name */
   readonly prefix?: string
   readonly upgrade?: "first" | "never"
   readonly labels?: { readonly [key: string]: string }
@@ -2381,7 +2499,7 @@ export interface PostDeployPreviewBody {
   readonly forceConflicts?: boolean
   /** the name of an existing Helm release */
   readonly adopt?: string
-  /** the state file in base64; at most 24 MiB */
+  /** the base64-encoded state file, at most 24 MiB */
   readonly state?: string
 }
 
@@ -2393,28 +2511,28 @@ export interface PostDeployPreviewAnswer {
 
 export interface GetEngineStatesPathAnswer {
   readonly path: string
-  /** the state file in base64; at most 24 MiB */
+  /** the base64-encoded state file, at most 24 MiB */
   readonly state: string
 }
 
 export interface PostDeploymentsPathStatePushBody {
-  /** the state file in base64; at most 24 MiB */
+  /** the base64-encoded state file, at most 24 MiB */
   readonly state: string
 }
 
 export interface PostValidateDependenciesBody {
   readonly deployments: ReadonlyArray<{
-    /** of the deployment */
+    /** the deployment path */
     readonly path: string
-    /** an offer of the catalog */
+    /** the name of an offer in the catalog */
     readonly uses: string
-    /** pins this version of the offer */
+    /** the offer version to pin */
     readonly version?: number
-    /** what is chosen; a value may be { "$output": "PATH#NAME" } */
+    /** the input values. Reference another deployment's output with { "$output": "PATH#NAME" } */
     readonly with?: { readonly [key: string]: unknown }
     readonly for?: ReadonlyArray<string>
     readonly share?: ReadonlyArray<string>
-    /** stands before the name of each output */
+    /** a prefix for every output name */
     readonly prefix?: string
     readonly upgrade?: "first" | "never"
     readonly labels?: { readonly [key: string]: string }
@@ -2423,17 +2541,17 @@ export interface PostValidateDependenciesBody {
 
 export interface PostTeamsNameValidateBody {
   readonly deployments: ReadonlyArray<{
-    /** of the deployment */
+    /** the deployment path */
     readonly path: string
-    /** an offer of the catalog */
+    /** the name of an offer in the catalog */
     readonly uses: string
-    /** pins this version of the offer */
+    /** the offer version to pin */
     readonly version?: number
-    /** what is chosen; a value may be { "$output": "PATH#NAME" } */
+    /** the input values. Reference another deployment's output with { "$output": "PATH#NAME" } */
     readonly with?: { readonly [key: string]: unknown }
     readonly for?: ReadonlyArray<string>
     readonly share?: ReadonlyArray<string>
-    /** stands before the name of each output */
+    /** a prefix for every output name */
     readonly prefix?: string
     readonly upgrade?: "first" | "never"
     readonly labels?: { readonly [key: string]: string }
@@ -2441,7 +2559,7 @@ export interface PostTeamsNameValidateBody {
 }
 
 export interface PostDeploymentsPathRolloutPromoteBody {
-  /** the digest of the plan that was looked at, or its beginning */
+  /** the digest of the reviewed plan, or a prefix of it */
   readonly plan?: string
 }
 
@@ -2453,7 +2571,7 @@ export interface PostDeploymentsPathRollbackBody { readonly [key: string]: unkno
 
 export interface SourcePage {
   readonly items: ReadonlyArray<Source>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -2464,14 +2582,14 @@ export interface PostHooksGitAnswer {
 export interface GetGitopsStatusAnswer {
   readonly sources: ReadonlyArray<Source>
   readonly items: ReadonlyArray<Deployment>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostGitopsSyncBody {
-  /** is read now, as by `sources/{name}/sync` */
+  /** the source to poll now, as with `sources/{name}/sync` */
   readonly source?: string
-  /** a path: it is delivered and synced anew, as by `rollout/retry` */
+  /** the path of a deployment to deliver and sync again, as with `rollout/retry` */
   readonly deployment?: string
 }
 
@@ -2485,44 +2603,44 @@ export interface GetGitopsHistoryAnswer {
     readonly folder: string
     readonly commit: string
     readonly job: string
-    /** who ordered it */
+    /** the caller who requested the change */
     readonly by: string
   }>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface VitalsPage {
   readonly items: ReadonlyArray<Vitals>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface VersionSharePage {
   readonly items: ReadonlyArray<VersionShare>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PlatformSharePage {
   readonly items: ReadonlyArray<PlatformShare>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface AlertPage {
   readonly items: ReadonlyArray<Alert>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface PostAlertsTestAnswer {
   readonly items: ReadonlyArray<{
-    /** its name; of a webhook its id and host */
+    /** the receiver's name, or the ID and host of a webhook */
     readonly receiver: string
     readonly type: "slack" | "teams" | "pagerduty" | "mail" | "webhook"
     readonly taken: boolean
-    /** what it answered, or why it did not */
+    /** the receiver's response, or the reason for the failure */
     readonly answer: string
   }>
 }
@@ -2532,12 +2650,12 @@ export interface GetCentralsAnswer {
 }
 
 export interface PostCentralsHandOverBody {
-  /** the name of a central; any other one, unless given */
+  /** the name of the new leader (default: any other central) */
   readonly to?: string
 }
 
 export interface PostCentralsHandOverAnswer {
-  /** the central that led */
+  /** the previous leader */
   readonly from: string
   readonly leader: string
   readonly epoch: number
@@ -2549,7 +2667,7 @@ export interface PostCentralsAnnounceBody {
 
 export interface PostCentralsAnnounceAnswer {
   readonly addresses: ReadonlyArray<string>
-  /** nodes that are told within seconds */
+  /** the number of connected nodes, which receive the announcement within seconds */
   readonly linked: number
   readonly unlinked: ReadonlyArray<string>
 }
@@ -2568,13 +2686,13 @@ export interface PostThawAnswer {
 
 export interface ActorPage {
   readonly items: ReadonlyArray<Actor>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
 export interface EventPage {
   readonly items: ReadonlyArray<Event>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -2582,7 +2700,7 @@ export interface GetMomentAnswer {
   readonly seq: number
   /** ISO 8601, UTC */
   readonly at: string
-  /** of the next record */
+  /** the time of the next record */
   readonly until?: string
 }
 
@@ -2595,11 +2713,11 @@ export interface GetRecordsAnswer {
       readonly type: string
       readonly address: string
     }>
-    /** further events of the record */
+    /** the number of additional events in the record */
     readonly more?: number
-    /** who did it, as `key/ana` */
+    /** the caller, such as `key/ana` */
     readonly by?: string
-    /** what was done, as the audit has it */
+    /** the action, as recorded in the audit log */
     readonly action?: string
   }>
   readonly first: number
@@ -2631,7 +2749,7 @@ export interface GetRecordsSeqAnswer {
 
 export interface AuditPage {
   readonly items: ReadonlyArray<Audit>
-  /** cursor of the next page */
+  /** the cursor for the next page */
   readonly next: string | null
 }
 
@@ -2639,9 +2757,9 @@ export interface GetAdminStatusAnswer {
   readonly status: "healthy" | "degraded"
   readonly cluster: string
   readonly leader: Central | null
-  /** the epoch */
+  /** the leader epoch */
   readonly raftTerm: number
-  /** the newest record that this central has folded */
+  /** the sequence number of the last record that this central applied */
   readonly raftIndex: number
   readonly nodes: ReadonlyArray<Central>
   readonly frozen: boolean
@@ -2655,7 +2773,7 @@ export interface GetAdminStatusAnswer {
 export interface PostAdminRollbackBody {
   /** the path of the ConfigSet */
   readonly namespace: string
-  /** the one before, unless given */
+  /** the version to restore (default: the previous one) */
   readonly version?: number
 }
 
@@ -2694,1074 +2812,1087 @@ export interface GetAdminAuditNamespaceAnswer {
 }
 
 export interface GetHealthParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetHealthReadyParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetMetricsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetOpenapiJsonParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetNeedsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetOverviewParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetSearchParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** words, all of which stand in what is found */
+  /** search terms. A result must contain all of them */
   readonly search?: string | undefined
-  /** of each kind */
+  /** the maximum number of results per kind */
   readonly limit?: number | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface PostApplyParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly dryRun?: boolean | undefined
   /** SHA-256 */
   readonly plan?: string | undefined
   readonly onFailure?: "keep" | "rollback-all" | undefined
-  /** take back what is being rolled out, instead of waiting */
+  /** abort the current rollout instead of waiting for it */
   readonly supersede?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
 export interface GetFleetDiffParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostPoliciesCheckParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
 export interface PostPlanParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
 export interface PostDiffParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
 export interface PostRehearsalsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostRehearsalsBody
 }
 
 export interface GetRehearsalsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetRehearsalsIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface DeleteRehearsalsIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface GetRehearsalsIdEventsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface GetJobsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
   readonly state?: "accepted" | "queued" | "running" | "paused" | "succeeded" | "failed" | "cancelled" | undefined
   readonly group?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetJobsIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly id: string
 }
 
 export interface GetJobsIdPlanParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly id: string
 }
 
 export interface PostJobsIdCancelParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostJobsIdCancelBody
 }
 
 export interface PostJobsIdRetryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface GetConfigParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetConfigListParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetConfigPathListParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** an older version of the path */
+  /** an earlier version of the ConfigSet */
   readonly version?: number | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** the values behind sealed ones, for publishers; the audit tells of it */
+  /** decrypt sealed values. Requires the publisher role and is recorded in the audit log */
   readonly reveal?: boolean | undefined
   readonly recursive?: boolean | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
 }
 
 export interface PatchConfigPathListParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** take back what is being rolled out, instead of waiting */
+  /** abort the current rollout instead of waiting for it */
   readonly supersede?: boolean | undefined
-  /** the version that the change starts from, where groups run different ones */
+  /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly body: PatchConfigPathListBody
 }
 
 export interface DeleteConfigPathListParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
 }
 
 export interface GetConfigPathKeyParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** an older version of the path */
+  /** an earlier version of the ConfigSet */
   readonly version?: number | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** the values behind sealed ones, for publishers; the audit tells of it */
+  /** decrypt sealed values. Requires the publisher role and is recorded in the audit log */
   readonly reveal?: boolean | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
 }
 
 export interface PutConfigPathKeyParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** take back what is being rolled out, instead of waiting */
+  /** abort the current rollout instead of waiting for it */
   readonly supersede?: boolean | undefined
-  /** the version that the change starts from, where groups run different ones */
+  /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
   readonly body: PutConfigPathKeyBody
 }
 
 export interface DeleteConfigPathKeyParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** take back what is being rolled out, instead of waiting */
+  /** abort the current rollout instead of waiting for it */
   readonly supersede?: boolean | undefined
-  /** the version that the change starts from, where groups run different ones */
+  /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
 }
 
 export interface GetHistoryPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** also what each changed, key by key, and what became of its job */
+  /** include the changed keys and the job outcome of each version */
   readonly changes?: boolean | undefined
-  /** only the versions that changed this key, each with that change */
+  /** return only the versions that changed this key, each with its change */
   readonly key?: string | undefined
-  /** the ConfigSet path; its slashes need no encoding */
+  /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
 }
 
 export interface GetGroupsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetGroupsNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteGroupsNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetPoliciesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetPoliciesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeletePoliciesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetNamespacesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetNamespacesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteNamespacesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetSchemasParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetSchemasNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteSchemasNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetTeamsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetTeamsNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteTeamsNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetChecksParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetChecksNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteChecksNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetRulesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetRulesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteRulesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetOffersParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetOffersNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteOffersNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface GetGroupsNameRevisionsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface GetGroupsNameDiffParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly from: number
   readonly to: number
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface GetGroupsNameNodesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** only nodes in trouble or on their way */
+  /** return only nodes that have a problem or are still updating */
   readonly awaited?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface GetGroupsNameEffectiveParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly revision?: number | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRolloutPauseParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRolloutResumeParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRolloutPromoteParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostGroupsNameRolloutPromoteBody
 }
 
 export interface PostGroupsNameRolloutAbortParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRolloutRetryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRolloutKeepParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface GetGroupsNameUndoParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostGroupsNameRollbackParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostGroupsNameRollbackBody
 }
 
-export interface GetGroupsNameRevisionsRevisionCourseParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+export interface GetGroupsNameRevisionsRevisionTimelineParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** a node whose way is told as `way` */
+  /** a node whose timeline is returned in `way` */
   readonly node?: string | undefined
-  /** only what was told up to the record of this sequence */
+  /** include only records up to this journal sequence number */
+  readonly at?: number | undefined
+  readonly name: string
+  readonly revision: number
+}
+
+export interface GetGroupsNameRevisionsRevisionCourseParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  /** a node whose timeline is returned in `way` */
+  readonly node?: string | undefined
+  /** include only records up to this journal sequence number */
   readonly at?: number | undefined
   readonly name: string
   readonly revision: number
 }
 
 export interface GetNodeMapParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** only the nodes of this group */
+  /** filter by group */
   readonly group?: string | undefined
-  /** a label, or `group`, `version`, `revision`, `nothing` */
+  /** a label name, or one of `group`, `version`, `revision` and `nothing` */
   readonly by?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface PostGroupsNameTokensParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostGroupsNameTokensBody
 }
 
 export interface PostTokensParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostTokensBody
 }
 
 export interface GetTokensParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface DeleteTokensIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface PostKeysParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostKeysBody
 }
 
 export interface GetKeysParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface PostKeysRotationParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface DeleteKeysIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface PostKeysIdAllowParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface PostRequestsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostRequestsBody
 }
 
 export interface GetRequestsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** only in this state */
+  /** filter by state */
   readonly state?: string | undefined
 }
 
 export interface GetRequestsIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly id: string
 }
 
 export interface PutRequestsIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
 }
 
 export interface GetRequestsIdDiffParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface PostRequestsIdSubmitParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdSubmitBody
 }
 
 export interface PostRequestsIdApproveParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdApproveBody
 }
 
 export interface PostRequestsIdRejectParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdRejectBody
 }
 
 export interface PostRequestsIdWithdrawParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdWithdrawBody
 }
 
 export interface PostRequestsIdPublishParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdPublishBody
 }
 
 export interface GetWhoamiParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   /** an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH` */
   readonly about?: string | undefined
 }
 
 export interface GetSealParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostSealKeysParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface DeleteSealKeysIdParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface PostSealRenewalParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostSessionParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostSessionBody
 }
 
 export interface GetSessionParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface DeleteSessionParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetSignInParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostSignInParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostSignInBody
 }
 
 export interface PostSessionCodesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostSessionTicketsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostSessionContinueParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostSessionContinueBody
 }
 
 export interface GetNodesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetNodesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface DeleteNodesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostNodesNameDrainParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostNodesNameUndrainParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface PostNodesNameForgetParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body: PostNodesNameForgetBody
 }
 
 export interface GetAppsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface GetAppsNodeNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly node: string
   readonly name: string
 }
 
 export interface PostAppsNodeNameRollbackParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly node: string
   readonly name: string
@@ -3769,643 +3900,643 @@ export interface PostAppsNodeNameRollbackParameters {
 }
 
 export interface PostAppsNodeNameUnpinParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly node: string
   readonly name: string
 }
 
 export interface PostAppsNodeNameRetryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly node: string
   readonly name: string
 }
 
 export interface GetCatalogParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** words of name and description */
+  /** search terms to match in the name and description */
   readonly search?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetCatalogNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface GetCatalogNameRolloutParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface PostCatalogNameRolloutStartParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutStartBody
 }
 
 export interface PostCatalogNameRolloutPauseParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutPauseBody
 }
 
 export interface PostCatalogNameRolloutResumeParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutResumeBody
 }
 
 export interface PostCatalogNameRolloutPromoteParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutPromoteBody
 }
 
 export interface PostCatalogNameRolloutAbortParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutAbortBody
 }
 
 export interface PostCatalogNameRolloutRetryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRolloutRetryBody
 }
 
 export interface PostCatalogNameRollbackParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body?: PostCatalogNameRollbackBody
 }
 
 export interface GetDependenciesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** only what this one needs, and what a change of it would touch */
+  /** return only the dependencies and dependents of this deployment */
   readonly path?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetDependenciesGraphParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** only what this one needs, and what a change of it would touch */
+  /** return only the dependencies and dependents of this deployment */
   readonly path?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetQuotasParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetTeamsNameQuotasParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string
 }
 
 export interface GetQuotasPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** with its slashes */
+  /** the Namespace path, including its slashes */
   readonly path: string
 }
 
 export interface PostDeployParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostDeployBody
 }
 
 export interface PostDeployPreviewParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostDeployPreviewBody
 }
 
 export interface GetEngineStatesPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
 }
 
 export interface PostDeploymentsPathStatePushParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
   readonly body: PostDeploymentsPathStatePushBody
 }
 
 export interface PostValidateDependenciesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostValidateDependenciesBody
 }
 
 export interface PostTeamsNameValidateParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
   readonly body: PostTeamsNameValidateBody
 }
 
 export interface GetDeploymentsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** any of these, with commas between: ready, changing, paused, failed, unknown, drifted, deleting, committed, conflict */
+  /** filter by a comma-separated list of states: ready, changing, paused, failed, unknown, drifted, deleting, committed, conflict */
   readonly state?: string | undefined
-  /** an offer */
+  /** filter by offer */
   readonly uses?: string | undefined
-  /** at this path, or below it */
+  /** filter by path, including the paths below it */
   readonly below?: string | undefined
-  /** words of path, offer, state, groups and labels */
+  /** search terms to match in the path, offer, state, groups and labels */
   readonly search?: string | undefined
-  /** whether the offer has a newer version */
+  /** filter by whether the offer has a newer version */
   readonly behind?: boolean | undefined
-  /** those that others share with the caller's teams, in place of the caller's own */
+  /** list the deployments that are shared with the caller's teams instead of the caller's own */
   readonly shared?: boolean | undefined
-  /** `trouble`: what stands still, then what is under way, then what is ready; one that changes its state between two pages may be missed */
+  /** `trouble` sorts blocked deployments first, then those in progress, then ready ones. A deployment that changes state between pages can be missed */
   readonly sort?: "path" | "trouble" | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
 }
 
 export interface GetDeploymentsPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
 }
 
 export interface DeleteDeploymentsPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
-  /** for publishers: end it without its engine; what it made may live on */
+  /** remove the deployment without running its engine, so its resources may still exist. Requires the publisher role */
   readonly forget?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
 }
 
 export interface GetEnginePlansPathParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
 }
 
 export interface PostDeploymentsPathRolloutPromoteParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
   readonly body?: PostDeploymentsPathRolloutPromoteBody
 }
 
 export interface PostDeploymentsPathRolloutAbortParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
   readonly body?: PostDeploymentsPathRolloutAbortBody
 }
 
 export interface PostDeploymentsPathRolloutRetryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
   readonly body?: PostDeploymentsPathRolloutRetryBody
 }
 
 export interface PostDeploymentsPathRollbackParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** with its slashes */
+  /** the deployment path, including its slashes */
   readonly path: string
   readonly body?: PostDeploymentsPathRollbackBody
 }
 
 export interface GetJobsIdLogParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly id: string
 }
 
 export interface GetSourcesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface GetSourcesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly name: string
 }
 
 export interface DeleteSourcesNameParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
+  /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
   readonly name: string
 }
 
 export interface PostSourcesNameSyncParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** also remove when most of the source is gone at once */
+  /** prune resources even if most of the source was removed at once */
   readonly prune?: boolean | undefined
   readonly name: string
 }
 
 export interface PostHooksGitParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetGitopsStatusParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface PostGitopsSyncParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostGitopsSyncBody
 }
 
 export interface GetGitopsHistoryParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** a path */
+  /** filter by deployment path */
   readonly deployment?: string | undefined
 }
 
 export interface GetNodesNameHealthParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** ISO 8601; default: the newest sixty stretches */
+  /** ISO 8601 (default range: the latest 60 time buckets) */
   readonly from?: string | undefined
-  /** ISO 8601; default: the newest sixty stretches */
+  /** ISO 8601 (default range: the latest 60 time buckets) */
   readonly to?: string | undefined
   readonly resolution?: "10s" | "1m" | "1h" | undefined
   readonly name: string
 }
 
 export interface GetAnalyticsNodesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** by name, or the worst first; what is measured moves between two pages */
+  /** sort by name, or least healthy first. The health order can change between pages */
   readonly sort?: "name" | "round-trip" | "loss" | "lag" | "load" | "memory" | "heard" | undefined
 }
 
 export interface GetAnalyticsVersionsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface GetAnalyticsPlatformsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
 }
 
 export interface GetAlertsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
   readonly state?: "raised" | "cleared" | undefined
-  /** such as flapping */
+  /** an alert kind, such as flapping */
   readonly kind?: string | undefined
 }
 
 export interface GetAnalyticsAnomaliesParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
   readonly state?: "raised" | "cleared" | undefined
-  /** such as flapping */
+  /** an alert kind, such as flapping */
   readonly kind?: string | undefined
 }
 
 export interface PostAlertsTestParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetCentralsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostCentralsHandOverParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostCentralsHandOverBody
 }
 
 export interface PostCentralsAnnounceParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostCentralsAnnounceBody
 }
 
 export interface GetFreezeParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostFreezeParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostThawParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetGossipParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostGossipRotationParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface GetActorsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** only of this kind, as `job` */
+  /** filter by kind, such as `job` */
   readonly kind?: string | undefined
-  /** only in this state, as the list shows it */
+  /** filter by state, as shown in the list */
   readonly state?: string | undefined
 }
 
 export interface GetActorsAddressParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** as central knew it after the record of this sequence: a replay */
+  /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
-  /** an actor address, as `job/01J…`; its slashes need no encoding */
+  /** an actor address, such as `job/01J…`. Slashes do not need to be encoded */
   readonly address: string
 }
 
 export interface GetActorsAddressEventsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** only what was told up to the record of this sequence */
+  /** include only records up to this journal sequence number */
   readonly at?: number | undefined
-  /** an actor address, as `job/01J…`; its slashes need no encoding */
+  /** an actor address, such as `job/01J…`. Slashes do not need to be encoded */
   readonly address: string
 }
 
 export interface GetEventsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly since?: string | undefined
-  /** only events that concern this group */
+  /** filter by group */
   readonly group?: string | undefined
-  /** false: every event is a `message`, for browsers, which hear only types that they name */
+  /** if false, every event has the type `message`, so a browser needs only one listener */
   readonly typed?: boolean | undefined
 }
 
 export interface GetMomentParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** ISO 8601 with a zone; now, unless given */
+  /** ISO 8601 with a time zone (default: now) */
   readonly time?: string | undefined
 }
 
 export interface GetRecordsParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** the newest record, unless given */
+  /** a sequence number (default: the latest record) */
   readonly around?: number | undefined
   readonly limit?: number | undefined
 }
 
 export interface GetRecordsSeqParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly seq: number
 }
 
 export interface GetAuditParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** only what was told up to the record of this sequence */
+  /** include only records up to this journal sequence number */
   readonly at?: number | undefined
-  /** who: `key/ID` */
+  /** filter by caller, such as `key/ID` */
   readonly actor?: string | undefined
-  /** an actor address */
+  /** filter by resource, as an actor address */
   readonly resource?: string | undefined
   readonly action?: string | undefined
   /** ISO 8601, UTC */
@@ -4415,391 +4546,393 @@ export interface GetAuditParameters {
 }
 
 export interface GetAdminStatusParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
 }
 
 export interface PostAdminRollbackParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly body: PostAdminRollbackBody
 }
 
 export interface GetAdminAuditNamespaceParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly limit?: number | undefined
-  /** `next` of the page before */
+  /** the `next` value of the previous page */
   readonly cursor?: string | undefined
-  /** a path; its slashes need no encoding */
+  /** a path. Slashes do not need to be encoded */
   readonly namespace: string
 }
 
 export interface GetDocsReferenceErrorsPageParameters {
-  /** wait until this replica has folded this TIMELINE-SEQ */
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
-  /** read behind a fenced barrier: linearizable */
+  /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** a code in lower case, with dashes */
+  /** an error code in lower case, with dashes */
   readonly page: string
 }
 
 export interface Operations {
-  /** `GET /health`: Whether the process lives */
+  /** `GET /health`: Check liveness */
   getHealth(parameters?: GetHealthParameters, options?: CallOptions): Promise<GetHealthAnswer>
-  /** `GET /health/ready`: Whether this central can serve, with a line for each check */
+  /** `GET /health/ready`: Check readiness, with the result of each check */
   getHealthReady(parameters?: GetHealthReadyParameters, options?: CallOptions): Promise<Health>
-  /** `GET /metrics`: Metrics in the Prometheus text format */
+  /** `GET /metrics`: Get metrics in the Prometheus text format */
   getMetrics(parameters?: GetMetricsParameters, options?: CallOptions): Promise<string>
-  /** `GET /api/v1/openapi.json`: This document */
+  /** `GET /api/v1/openapi.json`: Get this OpenAPI document */
   getOpenapiJson(parameters?: GetOpenapiJsonParameters, options?: CallOptions): Promise<{ readonly [key: string]: unknown }>
-  /** `GET /api/v1/needs`: What waits for a person or went wrong, the gravest first; one item for each cause */
+  /** `GET /api/v1/needs`: List the problems that need attention, most severe first, with one item per cause */
   getNeeds(parameters?: GetNeedsParameters, options?: CallOptions): Promise<GetNeedsAnswer>
-  /** `GET /api/v1/overview`: The rollouts and deployments that go on by themselves, and the rest in numbers */
+  /** `GET /api/v1/overview`: List the rollouts and deployments in progress, with counts for the rest */
   getOverview(parameters?: GetOverviewParameters, options?: CallOptions): Promise<GetOverviewAnswer>
-  /** `GET /api/v1/search`: Find names, keys, values, people and jobs; values that are sealed or look secret are not searched */
+  /** `GET /api/v1/search`: Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded */
   getSearch(parameters?: GetSearchParameters, options?: CallOptions): Promise<GetSearchAnswer>
-  /** `POST /api/v1/apply`: Declare manifests, atomically; with `dryRun` only say what would happen */
+  /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
   postApply(parameters: PostApplyParameters, options?: WriteOptions): Promise<Job | PostApplyAnswer>
-  /** `GET /api/v1/fleet/diff`: What nodes run that restored or copied data lacks: what taking over changes */
+  /** `GET /api/v1/fleet/diff`: Preview a takeover: compare the revisions on the nodes with restored or copied data */
   getFleetDiff(parameters?: GetFleetDiffParameters, options?: CallOptions): Promise<GetFleetDiffAnswer>
-  /** `POST /api/v1/policies/check`: Play policies through, and tell the shortest story that breaks a promise */
+  /** `POST /api/v1/policies/check`: Check policies, and return the shortest counterexample for a violated guarantee */
   postPoliciesCheck(parameters: PostPoliciesCheckParameters, options?: WriteOptions): Promise<PolicyVerdict>
-  /** `POST /api/v1/plan`: The compiled plan and its digest */
+  /** `POST /api/v1/plan`: Compile manifests into a plan, and return it with its digest */
   postPlan(parameters: PostPlanParameters, options?: WriteOptions): Promise<Plan>
-  /** `POST /api/v1/diff`: What would change */
+  /** `POST /api/v1/diff`: Show what manifests would change */
   postDiff(parameters: PostDiffParameters, options?: WriteOptions): Promise<Diff>
-  /** `POST /api/v1/rehearsals`: Play manifests on a simulated copy of this cluster; nothing changes */
+  /** `POST /api/v1/rehearsals`: Rehearse manifests on a simulated copy of this cluster, without changing anything */
   postRehearsals(parameters: PostRehearsalsParameters, options?: WriteOptions): Promise<Rehearsal>
-  /** `GET /api/v1/rehearsals`: The caller's rehearsals that this central remembers, newest first */
+  /** `GET /api/v1/rehearsals`: List the caller's recent rehearsals on this central, newest first */
   getRehearsals(parameters?: GetRehearsalsParameters, options?: CallOptions): Promise<RehearsalPage>
-  /** `GET /api/v1/rehearsals/{id}`: One rehearsal, with its report once it has ended */
+  /** `GET /api/v1/rehearsals/{id}`: Get a rehearsal, with its report if it has finished */
   getRehearsalsId(parameters: GetRehearsalsIdParameters, options?: CallOptions): Promise<Rehearsal>
-  /** `DELETE /api/v1/rehearsals/{id}`: Cancel a rehearsal; its report is of the seeds that were played */
+  /** `DELETE /api/v1/rehearsals/{id}`: Cancel a rehearsal. The report covers the completed seeds */
   deleteRehearsalsId(parameters: DeleteRehearsalsIdParameters, options?: WriteOptions): Promise<Rehearsal>
-  /** `GET /api/v1/jobs`: Jobs, newest first */
+  /** `GET /api/v1/jobs`: List jobs, newest first */
   getJobs(parameters?: GetJobsParameters, options?: CallOptions): Promise<JobPage>
-  /** `GET /api/v1/jobs/{id}`: One job */
+  /** `GET /api/v1/jobs/{id}`: Get a job */
   getJobsId(parameters: GetJobsIdParameters, options?: CallOptions): Promise<Job>
-  /** `GET /api/v1/jobs/{id}/plan`: The plan that the job runs */
+  /** `GET /api/v1/jobs/{id}/plan`: Get the plan of a job */
   getJobsIdPlan(parameters: GetJobsIdPlanParameters, options?: CallOptions): Promise<Plan>
-  /** `POST /api/v1/jobs/{id}/cancel`: Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed */
+  /** `POST /api/v1/jobs/{id}/cancel`: Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes */
   postJobsIdCancel(parameters: PostJobsIdCancelParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/jobs/{id}/retry`: Retry what is paused or failed */
+  /** `POST /api/v1/jobs/{id}/retry`: Retry a paused or failed job */
   postJobsIdRetry(parameters: PostJobsIdRetryParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/config`: All ConfigSets */
+  /** `GET /api/v1/config`: List ConfigSets */
   getConfig(parameters?: GetConfigParameters, options?: CallOptions): Promise<ConfigSetPage>
-  /** `GET /api/v1/config/`: All ConfigSets */
+  /** `GET /api/v1/config/`: List ConfigSets */
   getConfigList(parameters?: GetConfigListParameters, options?: CallOptions): Promise<ConfigSetPage>
-  /** `GET /api/v1/config/{path}/`: The declared head of a path, or with `recursive` the ConfigSets at and below it */
+  /** `GET /api/v1/config/{path}/`: Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path */
   getConfigPathList(parameters: GetConfigPathListParameters, options?: CallOptions): Promise<Path | ConfigSetPage>
-  /** `PATCH /api/v1/config/{path}/`: Set and remove several keys of a path in one job; `If-Match` is the version of the path */
+  /** `PATCH /api/v1/config/{path}/`: Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version */
   patchConfigPathList(parameters: PatchConfigPathListParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `DELETE /api/v1/config/{path}/`: Remove a whole ConfigSet that no group lists */
+  /** `DELETE /api/v1/config/{path}/`: Delete a ConfigSet that no group uses */
   deleteConfigPathList(parameters: DeleteConfigPathListParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/config/{path}/{key}`: One key of the declared head, or of `version` */
+  /** `GET /api/v1/config/{path}/{key}`: Get one key from the head version, or from `version` */
   getConfigPathKey(parameters: GetConfigPathKeyParameters, options?: CallOptions): Promise<Key>
   /** `PUT /api/v1/config/{path}/{key}`: Set one key */
   putConfigPathKey(parameters: PutConfigPathKeyParameters, options?: VersionedWriteOptions): Promise<Job>
   /** `DELETE /api/v1/config/{path}/{key}`: Remove one key */
   deleteConfigPathKey(parameters: DeleteConfigPathKeyParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/history/{path}`: The versions of a path, newest first */
+  /** `GET /api/v1/history/{path}`: List the versions of a ConfigSet, newest first */
   getHistoryPath(parameters: GetHistoryPathParameters, options?: CallOptions): Promise<HistoryPage>
-  /** `GET /api/v1/groups`: Groups */
+  /** `GET /api/v1/groups`: List groups */
   getGroups(parameters?: GetGroupsParameters, options?: CallOptions): Promise<GroupPage>
-  /** `GET /api/v1/groups/{name}`: One group: what it committed, what it rolls out, what it holds back */
+  /** `GET /api/v1/groups/{name}`: Get a group with its committed revision, rollout and held paths */
   getGroupsName(parameters: GetGroupsNameParameters, options?: CallOptions): Promise<Group>
   /** `DELETE /api/v1/groups/{name}`: Delete a group */
   deleteGroupsName(parameters: DeleteGroupsNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/policies`: Policies, built in and declared */
+  /** `GET /api/v1/policies`: List built-in and custom policies */
   getPolicies(parameters?: GetPoliciesParameters, options?: CallOptions): Promise<PolicyPage>
-  /** `GET /api/v1/policies/{name}`: One policy with its machine */
+  /** `GET /api/v1/policies/{name}`: Get a policy with its statechart */
   getPoliciesName(parameters: GetPoliciesNameParameters, options?: CallOptions): Promise<Policy>
-  /** `DELETE /api/v1/policies/{name}`: Delete a declared policy */
+  /** `DELETE /api/v1/policies/{name}`: Delete a custom policy */
   deletePoliciesName(parameters: DeletePoliciesNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/namespaces`: Every Namespace */
+  /** `GET /api/v1/namespaces`: List namespaces */
   getNamespaces(parameters?: GetNamespacesParameters, options?: CallOptions): Promise<NamespacePage>
-  /** `GET /api/v1/namespaces/{name}`: One Namespace */
+  /** `GET /api/v1/namespaces/{name}`: Get one Namespace */
   getNamespacesName(parameters: GetNamespacesNameParameters, options?: CallOptions): Promise<Namespace>
-  /** `DELETE /api/v1/namespaces/{name}`: Delete a Namespace */
+  /** `DELETE /api/v1/namespaces/{name}`: Delete one Namespace */
   deleteNamespacesName(parameters: DeleteNamespacesNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/schemas`: Every Schema */
+  /** `GET /api/v1/schemas`: List schemas */
   getSchemas(parameters?: GetSchemasParameters, options?: CallOptions): Promise<SchemaPage>
-  /** `GET /api/v1/schemas/{name}`: One Schema */
+  /** `GET /api/v1/schemas/{name}`: Get one Schema */
   getSchemasName(parameters: GetSchemasNameParameters, options?: CallOptions): Promise<Schema>
-  /** `DELETE /api/v1/schemas/{name}`: Delete a Schema */
+  /** `DELETE /api/v1/schemas/{name}`: Delete one Schema */
   deleteSchemasName(parameters: DeleteSchemasNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/teams`: Every Team */
+  /** `GET /api/v1/teams`: List teams */
   getTeams(parameters?: GetTeamsParameters, options?: CallOptions): Promise<TeamPage>
-  /** `GET /api/v1/teams/{name}`: One Team */
+  /** `GET /api/v1/teams/{name}`: Get one Team */
   getTeamsName(parameters: GetTeamsNameParameters, options?: CallOptions): Promise<Team>
-  /** `DELETE /api/v1/teams/{name}`: Delete a Team */
+  /** `DELETE /api/v1/teams/{name}`: Delete one Team */
   deleteTeamsName(parameters: DeleteTeamsNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/checks`: Every Check */
+  /** `GET /api/v1/checks`: List checks */
   getChecks(parameters?: GetChecksParameters, options?: CallOptions): Promise<CheckPage>
-  /** `GET /api/v1/checks/{name}`: One Check */
+  /** `GET /api/v1/checks/{name}`: Get one Check */
   getChecksName(parameters: GetChecksNameParameters, options?: CallOptions): Promise<Check>
-  /** `DELETE /api/v1/checks/{name}`: Delete a Check */
+  /** `DELETE /api/v1/checks/{name}`: Delete one Check */
   deleteChecksName(parameters: DeleteChecksNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/rules`: Every Rule */
+  /** `GET /api/v1/rules`: List rules */
   getRules(parameters?: GetRulesParameters, options?: CallOptions): Promise<RulePage>
-  /** `GET /api/v1/rules/{name}`: One Rule */
+  /** `GET /api/v1/rules/{name}`: Get one Rule */
   getRulesName(parameters: GetRulesNameParameters, options?: CallOptions): Promise<Rule>
-  /** `DELETE /api/v1/rules/{name}`: Delete a Rule */
+  /** `DELETE /api/v1/rules/{name}`: Delete one Rule */
   deleteRulesName(parameters: DeleteRulesNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/offers`: Every Offer */
+  /** `GET /api/v1/offers`: List offers */
   getOffers(parameters?: GetOffersParameters, options?: CallOptions): Promise<OfferPage>
-  /** `GET /api/v1/offers/{name}`: One Offer */
+  /** `GET /api/v1/offers/{name}`: Get one Offer */
   getOffersName(parameters: GetOffersNameParameters, options?: CallOptions): Promise<Offer>
-  /** `DELETE /api/v1/offers/{name}`: Delete a Offer */
+  /** `DELETE /api/v1/offers/{name}`: Delete one Offer */
   deleteOffersName(parameters: DeleteOffersNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/groups/{name}/revisions`: The revisions of a group, newest first */
+  /** `GET /api/v1/groups/{name}/revisions`: List the revisions of a group, newest first */
   getGroupsNameRevisions(parameters: GetGroupsNameRevisionsParameters, options?: CallOptions): Promise<RevisionPage>
-  /** `GET /api/v1/groups/{name}/diff`: What differs between two revisions */
+  /** `GET /api/v1/groups/{name}/diff`: Compare two revisions */
   getGroupsNameDiff(parameters: GetGroupsNameDiffParameters, options?: CallOptions): Promise<Diff>
-  /** `GET /api/v1/groups/{name}/nodes`: How far each node of the group is */
+  /** `GET /api/v1/groups/{name}/nodes`: List the nodes of a group with their rollout progress */
   getGroupsNameNodes(parameters: GetGroupsNameNodesParameters, options?: CallOptions): Promise<GroupNodePage>
-  /** `GET /api/v1/groups/{name}/effective`: The effective configuration, committed or of `revision`, and where each value comes from */
+  /** `GET /api/v1/groups/{name}/effective`: Get the merged configuration of the committed revision or of `revision`, with the origin of each value */
   getGroupsNameEffective(parameters: GetGroupsNameEffectiveParameters, options?: CallOptions): Promise<Effective>
-  /** `POST /api/v1/groups/{name}/rollout/pause`: Pause the rollout: no further node gets the candidate */
+  /** `POST /api/v1/groups/{name}/rollout/pause`: Pause the rollout, so that no more nodes receive the candidate */
   postGroupsNameRolloutPause(parameters: PostGroupsNameRolloutPauseParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/groups/{name}/rollout/resume`: Resume a paused rollout */
   postGroupsNameRolloutResume(parameters: PostGroupsNameRolloutResumeParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/groups/{name}/rollout/promote`: Let the rollout go on where its policy waits for a person */
+  /** `POST /api/v1/groups/{name}/rollout/promote`: Promote a rollout that is waiting for manual promotion */
   postGroupsNameRolloutPromote(parameters: PostGroupsNameRolloutPromoteParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/groups/{name}/rollout/abort`: Abort the rollout: nodes go back to what is committed */
+  /** `POST /api/v1/groups/{name}/rollout/abort`: Abort the rollout and return the nodes to the committed revision */
   postGroupsNameRolloutAbort(parameters: PostGroupsNameRolloutAbortParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/groups/{name}/rollout/retry`: Retry what was rejected, quarantined or held back */
+  /** `POST /api/v1/groups/{name}/rollout/retry`: Retry a rejected, quarantined or held change */
   postGroupsNameRolloutRetry(parameters: PostGroupsNameRolloutRetryParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/groups/{name}/rollout/keep`: Keep the running version after a rollback: declare it as the head of each held path */
+  /** `POST /api/v1/groups/{name}/rollout/keep`: Accept a rollback: make the running version the head of each held path */
   postGroupsNameRolloutKeep(parameters: PostGroupsNameRolloutKeepParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/groups/{name}/undo`: The revision whose content an undo would bring back now: `to` of a rollback */
+  /** `GET /api/v1/groups/{name}/undo`: Get the revision that a rollback would restore by default */
   getGroupsNameUndo(parameters: GetGroupsNameUndoParameters, options?: CallOptions): Promise<GetGroupsNameUndoAnswer>
-  /** `POST /api/v1/groups/{name}/rollback`: Roll back: a new revision that restores the pins of revision `to`, or of the one before */
+  /** `POST /api/v1/groups/{name}/rollback`: Roll back: create a revision that restores revision `to`, or the previous revision */
   postGroupsNameRollback(parameters: PostGroupsNameRollbackParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/groups/{name}/revisions/{revision}/course`: How the rollout of a revision went: waves, nodes, checks and decisions, with their times */
+  /** `GET /api/v1/groups/{name}/revisions/{revision}/timeline`: Get the rollout timeline of a revision: waves, nodes, checks and decisions */
+  getGroupsNameRevisionsRevisionTimeline(parameters: GetGroupsNameRevisionsRevisionTimelineParameters, options?: CallOptions): Promise<GetGroupsNameRevisionsRevisionTimelineAnswer>
+  /** `GET /api/v1/groups/{name}/revisions/{revision}/course`: Get the rollout timeline of a revision: waves, nodes, checks and decisions */
   getGroupsNameRevisionsRevisionCourse(parameters: GetGroupsNameRevisionsRevisionCourseParameters, options?: CallOptions): Promise<GetGroupsNameRevisionsRevisionCourseAnswer>
-  /** `GET /api/v1/node-map`: The names of all nodes by a label, and by where each stands with the revision of its group */
+  /** `GET /api/v1/node-map`: List all node names, grouped by a label and by rollout status */
   getNodeMap(parameters?: GetNodeMapParameters, options?: CallOptions): Promise<GetNodeMapAnswer>
-  /** `POST /api/v1/groups/{name}/tokens`: Create a subscription token; its secret is in this answer only */
+  /** `POST /api/v1/groups/{name}/tokens`: Create a join token for a group. The secret is returned only once */
   postGroupsNameTokens(parameters: PostGroupsNameTokensParameters, options?: WriteOptions): Promise<PostGroupsNameTokensAnswer>
-  /** `POST /api/v1/tokens`: Create a token that binds labels, adds a group, or both; its secret is in this answer only */
+  /** `POST /api/v1/tokens`: Create a join token for labels, a group, or both. The secret is returned only once */
   postTokens(parameters: PostTokensParameters, options?: WriteOptions): Promise<PostTokensAnswer>
-  /** `GET /api/v1/tokens`: Tokens */
+  /** `GET /api/v1/tokens`: List join tokens */
   getTokens(parameters?: GetTokensParameters, options?: CallOptions): Promise<TokenPage>
-  /** `DELETE /api/v1/tokens/{id}`: Revoke a token */
+  /** `DELETE /api/v1/tokens/{id}`: Revoke a join token */
   deleteTokensId(parameters: DeleteTokensIdParameters, options?: WriteOptions): Promise<void>
-  /** `POST /api/v1/keys`: Create an API key; it is in this answer only */
+  /** `POST /api/v1/keys`: Create an API key. The secret is returned only once */
   postKeys(parameters: PostKeysParameters, options?: WriteOptions): Promise<PostKeysAnswer>
-  /** `GET /api/v1/keys`: API keys, never the keys themselves */
+  /** `GET /api/v1/keys`: List API keys, without their secrets */
   getKeys(parameters?: GetKeysParameters, options?: CallOptions): Promise<ApiKeyPage>
-  /** `POST /api/v1/keys/rotation`: Replace the first key of the cluster, with which this is asked for; the new one is in this answer */
+  /** `POST /api/v1/keys/rotation`: Rotate the root key. Call this with the current root key. The response contains the new one */
   postKeysRotation(parameters?: PostKeysRotationParameters, options?: WriteOptions): Promise<PostKeysRotationAnswer>
-  /** `DELETE /api/v1/keys/{id}`: Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys */
+  /** `DELETE /api/v1/keys/{id}`: Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys */
   deleteKeysId(parameters: DeleteKeysIdParameters, options?: WriteOptions): Promise<void>
-  /** `POST /api/v1/keys/{id}/allow`: Let `person/NAME` in again; browsers have to sign in anew */
+  /** `POST /api/v1/keys/{id}/allow`: Restore access for `person/NAME`. The user must sign in again */
   postKeysIdAllow(parameters: PostKeysIdAllowParameters, options?: WriteOptions): Promise<void>
-  /** `POST /api/v1/requests`: Ask for a change; with `submit` it goes to its reviewers at once */
+  /** `POST /api/v1/requests`: Create a change request. With `submit`, also submit it for review */
   postRequests(parameters: PostRequestsParameters, options?: WriteOptions): Promise<Request>
-  /** `GET /api/v1/requests`: Requests, the newest first: your own, and those of what you may edit or publish */
+  /** `GET /api/v1/requests`: List your own change requests and those for resources that you may edit or publish, newest first */
   getRequests(parameters?: GetRequestsParameters, options?: CallOptions): Promise<RequestPage>
-  /** `GET /api/v1/requests/{id}`: One request */
+  /** `GET /api/v1/requests/{id}`: Get a change request */
   getRequestsId(parameters: GetRequestsIdParameters, options?: CallOptions): Promise<Request>
-  /** `PUT /api/v1/requests/{id}`: Write it anew: approvals of what it was are taken back */
+  /** `PUT /api/v1/requests/{id}`: Replace the content of a change request. This clears its approvals */
   putRequestsId(parameters: PutRequestsIdParameters, options?: WriteOptions): Promise<Request>
-  /** `GET /api/v1/requests/{id}/diff`: What publishing it now would change */
+  /** `GET /api/v1/requests/{id}/diff`: Show what publishing the change request would change now */
   getRequestsIdDiff(parameters: GetRequestsIdDiffParameters, options?: CallOptions): Promise<Diff>
-  /** `POST /api/v1/requests/{id}/submit`: Ask for reviews; a stale one is compiled anew */
+  /** `POST /api/v1/requests/{id}/submit`: Submit a change request for review. Central recompiles a stale request */
   postRequestsIdSubmit(parameters: PostRequestsIdSubmitParameters, options?: WriteOptions): Promise<Request>
-  /** `POST /api/v1/requests/{id}/approve`: Agree to its plan: nobody does who wrote a part of it */
+  /** `POST /api/v1/requests/{id}/approve`: Approve the plan of a change request. Authors cannot approve it */
   postRequestsIdApprove(parameters: PostRequestsIdApproveParameters, options?: WriteOptions): Promise<Request>
-  /** `POST /api/v1/requests/{id}/reject`: Send it back, with a reason */
+  /** `POST /api/v1/requests/{id}/reject`: Reject a change request, with a reason */
   postRequestsIdReject(parameters: PostRequestsIdRejectParameters, options?: WriteOptions): Promise<Request>
-  /** `POST /api/v1/requests/{id}/withdraw`: Give it up */
+  /** `POST /api/v1/requests/{id}/withdraw`: Withdraw a change request */
   postRequestsIdWithdraw(parameters: PostRequestsIdWithdrawParameters, options?: WriteOptions): Promise<Request>
-  /** `POST /api/v1/requests/{id}/publish`: Publish what is approved: a job like any other */
+  /** `POST /api/v1/requests/{id}/publish`: Publish an approved change request as a job */
   postRequestsIdPublish(parameters: PostRequestsIdPublishParameters, options?: WriteOptions): Promise<Request>
-  /** `GET /api/v1/whoami`: Who this key speaks for, and what keeps them from something */
+  /** `GET /api/v1/whoami`: Get the caller's identity and permissions */
   getWhoami(parameters?: GetWhoamiParameters, options?: CallOptions): Promise<GetWhoamiAnswer>
-  /** `GET /api/v1/seal`: The keys that seal values */
+  /** `GET /api/v1/seal`: List the keys for sealed values */
   getSeal(parameters?: GetSealParameters, options?: CallOptions): Promise<GetSealAnswer>
-  /** `POST /api/v1/seal/keys`: A new key, which seals values from then on */
+  /** `POST /api/v1/seal/keys`: Create a key, and use it to seal new values */
   postSealKeys(parameters?: PostSealKeysParameters, options?: WriteOptions): Promise<PostSealKeysAnswer>
-  /** `DELETE /api/v1/seal/keys/{id}`: Take a key away that no value in use needs: what it sealed in the history is lost */
+  /** `DELETE /api/v1/seal/keys/{id}`: Delete a key that no value in use needs. Historical values that it sealed become unreadable */
   deleteSealKeysId(parameters: DeleteSealKeysIdParameters, options?: WriteOptions): Promise<void>
-  /** `POST /api/v1/seal/renewal`: Seal with the newest key what older ones sealed, and what its schema wants sealed */
+  /** `POST /api/v1/seal/renewal`: Re-encrypt sealed values with the newest key, and seal the values that their schemas require */
   postSealRenewal(parameters?: PostSealRenewalParameters, options?: WriteOptions): Promise<PostSealRenewalAnswer>
-  /** `POST /api/v1/session`: Sign a browser in: sets a cookie */
+  /** `POST /api/v1/session`: Sign in a browser and set a session cookie */
   postSession(parameters: PostSessionParameters, options?: WriteOptions): Promise<PostSessionAnswer>
-  /** `GET /api/v1/session`: Who is signed in */
+  /** `GET /api/v1/session`: Get the current session */
   getSession(parameters?: GetSessionParameters, options?: CallOptions): Promise<GetSessionAnswer>
   /** `DELETE /api/v1/session`: Sign out */
   deleteSession(parameters?: DeleteSessionParameters, options?: WriteOptions): Promise<void>
-  /** `GET /api/v1/sign-in`: Where people can sign in besides here */
+  /** `GET /api/v1/sign-in`: Get the SSO identity provider, if one is configured */
   getSignIn(parameters?: GetSignInParameters, options?: CallOptions): Promise<GetSignInAnswer>
-  /** `POST /api/v1/sign-in`: The address at which a browser signs in; what it comes back with is for POST /api/v1/session */
+  /** `POST /api/v1/sign-in`: Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session */
   postSignIn(parameters: PostSignInParameters, options?: WriteOptions): Promise<PostSignInAnswer>
-  /** `POST /api/v1/session/codes`: A code that signs one browser in for who asks, once, within ten minutes */
+  /** `POST /api/v1/session/codes`: Create a single-use browser sign-in code for the caller, valid for 10 minutes */
   postSessionCodes(parameters?: PostSessionCodesParameters, options?: WriteOptions): Promise<PostSessionCodesAnswer>
-  /** `POST /api/v1/session/tickets`: What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is */
+  /** `POST /api/v1/session/tickets`: Create a failover ticket that continues this session on another central, and list those centrals */
   postSessionTickets(parameters?: PostSessionTicketsParameters, options?: WriteOptions): Promise<PostSessionTicketsAnswer>
-  /** `POST /api/v1/session/continue`: Go on with a session that was begun at another central: sets the same cookie here */
+  /** `POST /api/v1/session/continue`: Redeem a failover ticket and set the same session cookie on this central */
   postSessionContinue(parameters: PostSessionContinueParameters, options?: WriteOptions): Promise<PostSessionContinueAnswer>
-  /** `GET /api/v1/nodes`: Nodes */
+  /** `GET /api/v1/nodes`: List nodes */
   getNodes(parameters?: GetNodesParameters, options?: CallOptions): Promise<NodePage>
-  /** `GET /api/v1/nodes/{name}`: One node */
+  /** `GET /api/v1/nodes/{name}`: Get a node */
   getNodesName(parameters: GetNodesNameParameters, options?: CallOptions): Promise<Node>
   /** `DELETE /api/v1/nodes/{name}`: Remove a node and its subscriptions */
   deleteNodesName(parameters: DeleteNodesNameParameters, options?: WriteOptions): Promise<void>
-  /** `POST /api/v1/nodes/{name}/drain`: Drain: the node keeps what it runs and gets no further rollout */
+  /** `POST /api/v1/nodes/{name}/drain`: Drain a node. It stays on its current revisions, and rollouts skip it */
   postNodesNameDrain(parameters: PostNodesNameDrainParameters, options?: WriteOptions): Promise<Node>
-  /** `POST /api/v1/nodes/{name}/undrain`: End a drain: the node gets what its groups committed meanwhile, and counts again */
+  /** `POST /api/v1/nodes/{name}/undrain`: End a drain. The node receives the committed revisions and takes part in rollouts again */
   postNodesNameUndrain(parameters: PostNodesNameUndrainParameters, options?: WriteOptions): Promise<Node>
-  /** `POST /api/v1/nodes/{name}/forget`: Stop waiting for an absent process, until it runs on this node again */
+  /** `POST /api/v1/nodes/{name}/forget`: Stop waiting for a missing process until it runs on this node again */
   postNodesNameForget(parameters: PostNodesNameForgetParameters, options?: WriteOptions): Promise<Node>
-  /** `GET /api/v1/apps`: Applications from Git on all servers */
+  /** `GET /api/v1/apps`: List the Git-deployed applications on all servers */
   getApps(parameters?: GetAppsParameters, options?: CallOptions): Promise<AppPage>
-  /** `GET /api/v1/apps/{node}/{name}`: One application on one server */
+  /** `GET /api/v1/apps/{node}/{name}`: Get an application on a server */
   getAppsNodeName(parameters: GetAppsNodeNameParameters, options?: CallOptions): Promise<App>
-  /** `POST /api/v1/apps/{node}/{name}/rollback`: Go back to a release that was healthy, and stay there */
+  /** `POST /api/v1/apps/{node}/{name}/rollback`: Roll an application back to a healthy release and pin it */
   postAppsNodeNameRollback(parameters: PostAppsNodeNameRollbackParameters, options?: WriteOptions): Promise<App>
-  /** `POST /api/v1/apps/{node}/{name}/unpin`: Follow the repository again */
+  /** `POST /api/v1/apps/{node}/{name}/unpin`: Unpin an application so that it follows the repository again */
   postAppsNodeNameUnpin(parameters: PostAppsNodeNameUnpinParameters, options?: WriteOptions): Promise<App>
-  /** `POST /api/v1/apps/{node}/{name}/retry`: Try content again that did not become healthy */
+  /** `POST /api/v1/apps/{node}/{name}/retry`: Retry a release that did not become healthy */
   postAppsNodeNameRetry(parameters: PostAppsNodeNameRetryParameters, options?: WriteOptions): Promise<App>
-  /** `GET /api/v1/catalog`: The offers that the caller's teams may order */
+  /** `GET /api/v1/catalog`: List the offers that the caller's teams may deploy */
   getCatalog(parameters?: GetCatalogParameters, options?: CallOptions): Promise<CatalogEntryPage>
-  /** `GET /api/v1/catalog/{name}`: One offer, with its form */
+  /** `GET /api/v1/catalog/{name}`: Get an offer with its form */
   getCatalogName(parameters: GetCatalogNameParameters, options?: CallOptions): Promise<CatalogEntry>
-  /** `GET /api/v1/catalog/{name}/rollout`: The upgrade of an offer's deployments: its waves, and who is behind */
+  /** `GET /api/v1/catalog/{name}/rollout`: Get the upgrade of an offer, with its waves and outdated deployments */
   getCatalogNameRollout(parameters: GetCatalogNameRolloutParameters, options?: CallOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/start`: Bring the offer's newest version to its deployments, in waves */
+  /** `POST /api/v1/catalog/{name}/rollout/start`: Upgrade an offer's deployments to its latest version, in waves */
   postCatalogNameRolloutStart(parameters: PostCatalogNameRolloutStartParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/pause`: Place no further order; those that are placed go on */
+  /** `POST /api/v1/catalog/{name}/rollout/pause`: Pause the upgrade. Operations that have started continue */
   postCatalogNameRolloutPause(parameters: PostCatalogNameRolloutPauseParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/resume`: Go on with a paused upgrade */
+  /** `POST /api/v1/catalog/{name}/rollout/resume`: Resume a paused upgrade */
   postCatalogNameRolloutResume(parameters: PostCatalogNameRolloutResumeParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/promote`: Begin the next wave, or go on without the orders that wait; no plan passes a gate by it */
+  /** `POST /api/v1/catalog/{name}/rollout/promote`: Start the next wave, or continue without the blocked deployments. This does not approve any plan */
   postCatalogNameRolloutPromote(parameters: PostCatalogNameRolloutPromoteParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/abort`: Give the upgrade up: what it has moved goes back, each through its gate */
+  /** `POST /api/v1/catalog/{name}/rollout/abort`: Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply */
   postCatalogNameRolloutAbort(parameters: PostCatalogNameRolloutAbortParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollout/retry`: Upgrade again those that are still behind */
+  /** `POST /api/v1/catalog/{name}/rollout/retry`: Retry the upgrade for the deployments that are still outdated */
   postCatalogNameRolloutRetry(parameters: PostCatalogNameRolloutRetryParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `POST /api/v1/catalog/{name}/rollback`: Take this version back from all that upgrades brought it to, each through its gate */
+  /** `POST /api/v1/catalog/{name}/rollback`: Roll back every deployment that was upgraded to this version. The usual plan approvals apply */
   postCatalogNameRollback(parameters: PostCatalogNameRollbackParameters, options?: WriteOptions): Promise<Upgrade>
-  /** `GET /api/v1/dependencies`: Which deployment refers to which, in the order of making */
+  /** `GET /api/v1/dependencies`: Get the dependency graph of deployments, in creation order */
   getDependencies(parameters?: GetDependenciesParameters, options?: CallOptions): Promise<Dependencies>
-  /** `GET /api/v1/dependencies/graph`: Which deployment refers to which, in the order of making */
+  /** `GET /api/v1/dependencies/graph`: Get the dependency graph of deployments, in creation order */
   getDependenciesGraph(parameters?: GetDependenciesGraphParameters, options?: CallOptions): Promise<Dependencies>
-  /** `GET /api/v1/quotas`: The namespaces that have a quota, and how much of it is used */
+  /** `GET /api/v1/quotas`: List the Namespaces that have a quota, with their usage */
   getQuotas(parameters?: GetQuotasParameters, options?: CallOptions): Promise<QuotaPage>
-  /** `GET /api/v1/teams/{name}/quotas`: The quotas of the namespaces where a team may order, and of those above them */
+  /** `GET /api/v1/teams/{name}/quotas`: List the quotas of the Namespaces where a team may deploy, and of their parents */
   getTeamsNameQuotas(parameters: GetTeamsNameQuotasParameters, options?: CallOptions): Promise<QuotaPage>
-  /** `GET /api/v1/quotas/{path}`: The quota of one namespace */
+  /** `GET /api/v1/quotas/{path}`: Get the quota of a Namespace */
   getQuotasPath(parameters: GetQuotasPathParameters, options?: CallOptions): Promise<Quota>
-  /** `POST /api/v1/deploy`: Order an offer at a path, or change that order */
+  /** `POST /api/v1/deploy`: Create or update a deployment */
   postDeploy(parameters: PostDeployParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/deploy/preview`: Show the plan of an order; nothing is changed */
+  /** `POST /api/v1/deploy/preview`: Preview the plan for a deployment without changing anything */
   postDeployPreview(parameters: PostDeployPreviewParameters, options?: WriteOptions): Promise<PostDeployPreviewAnswer>
-  /** `GET /api/v1/engine-states/{path}`: Read a deployment's engine state; needs the publisher role, and is audited */
+  /** `GET /api/v1/engine-states/{path}`: Get a deployment's engine state. Requires the publisher role and is recorded in the audit log */
   getEngineStatesPath(parameters: GetEngineStatesPathParameters, options?: CallOptions): Promise<GetEngineStatesPathAnswer>
-  /** `POST /api/v1/deployments/{path}/state/push`: Replace a deployment's engine state; needs the publisher role, and approvals apply */
+  /** `POST /api/v1/deployments/{path}/state/push`: Replace a deployment's engine state. Requires the publisher role, and approval rules apply */
   postDeploymentsPathStatePush(parameters: PostDeploymentsPathStatePushParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/validate-dependencies`: All that would refuse these orders; nothing is changed */
+  /** `POST /api/v1/validate-dependencies`: Validate deployments without changing anything */
   postValidateDependencies(parameters: PostValidateDependenciesParameters, options?: WriteOptions): Promise<Validation>
-  /** `POST /api/v1/teams/{name}/validate`: All that would refuse these orders of a member of this team; nothing is changed */
+  /** `POST /api/v1/teams/{name}/validate`: Validate deployments as a member of this team, without changing anything */
   postTeamsNameValidate(parameters: PostTeamsNameValidateParameters, options?: WriteOptions): Promise<Validation>
-  /** `GET /api/v1/deployments`: Deployments, and how many there are in each state */
+  /** `GET /api/v1/deployments`: List deployments, with counts by state */
   getDeployments(parameters?: GetDeploymentsParameters, options?: CallOptions): Promise<Deployments>
-  /** `GET /api/v1/deployments/{path}`: One deployment */
+  /** `GET /api/v1/deployments/{path}`: Get a deployment */
   getDeploymentsPath(parameters: GetDeploymentsPathParameters, options?: CallOptions): Promise<Deployment>
-  /** `DELETE /api/v1/deployments/{path}`: Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone */
+  /** `DELETE /api/v1/deployments/{path}`: Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes */
   deleteDeploymentsPath(parameters: DeleteDeploymentsPathParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `GET /api/v1/engine-plans/{path}`: The newest plan of a deployment's engine */
+  /** `GET /api/v1/engine-plans/{path}`: Get the latest engine plan of a deployment */
   getEnginePlansPath(parameters: GetEnginePlansPathParameters, options?: CallOptions): Promise<EnginePlan>
-  /** `POST /api/v1/deployments/{path}/rollout/promote`: Let the plan at the gate be applied, or approve it; in `unknown`: plan anew */
+  /** `POST /api/v1/deployments/{path}/rollout/promote`: Approve the pending plan. In the state `unknown`, create a new plan */
   postDeploymentsPathRolloutPromote(parameters: PostDeploymentsPathRolloutPromoteParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/deployments/{path}/rollout/abort`: End what is ordered; an apply that has begun is stopped */
+  /** `POST /api/v1/deployments/{path}/rollout/abort`: Abort the current operation, and stop a running apply */
   postDeploymentsPathRolloutAbort(parameters: PostDeploymentsPathRolloutAbortParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/deployments/{path}/rollout/retry`: Plan anew what is declared, and put drift right */
+  /** `POST /api/v1/deployments/{path}/rollout/retry`: Plan the deployment again and repair drift */
   postDeploymentsPathRolloutRetry(parameters: PostDeploymentsPathRolloutRetryParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/deployments/{path}/rollback`: Order what ran before; its plan passes the gate */
+  /** `POST /api/v1/deployments/{path}/rollback`: Roll back to the previous configuration. The usual plan approvals apply */
   postDeploymentsPathRollback(parameters: PostDeploymentsPathRollbackParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/jobs/{id}/log`: What the engines of a job said, without secrets; as SSE from the first line until the event `end` */
+  /** `GET /api/v1/jobs/{id}/log`: Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event */
   getJobsIdLog(parameters: GetJobsIdLogParameters, options?: CallOptions): Promise<JobLog>
-  /** `GET /api/v1/sources`: Sources, and what was last read from them; for callers who may see all of it */
+  /** `GET /api/v1/sources`: List sources with their sync status. Includes only sources whose resources the caller can all view */
   getSources(parameters?: GetSourcesParameters, options?: CallOptions): Promise<SourcePage>
-  /** `GET /api/v1/sources/{name}`: One source */
+  /** `GET /api/v1/sources/{name}`: Get a source */
   getSourcesName(parameters: GetSourcesNameParameters, options?: CallOptions): Promise<Source>
-  /** `DELETE /api/v1/sources/{name}`: Stop following a source; its documents stay, and can be edited by hand */
+  /** `DELETE /api/v1/sources/{name}`: Delete a source. Its resources remain and can be edited manually */
   deleteSourcesName(parameters: DeleteSourcesNameParameters, options?: VersionedWriteOptions): Promise<Job>
-  /** `POST /api/v1/sources/{name}/sync`: Look at a source now, and wait; `source.status.state` says whether all was taken */
+  /** `POST /api/v1/sources/{name}/sync`: Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete */
   postSourcesNameSync(parameters: PostSourcesNameSyncParameters, options?: WriteOptions): Promise<Sync>
-  /** `POST /api/v1/hooks/git`: A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it */
+  /** `POST /api/v1/hooks/git`: Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature */
   postHooksGit(parameters?: PostHooksGitParameters, options?: WriteOptions): Promise<PostHooksGitAnswer>
-  /** `GET /api/v1/gitops/status`: All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last */
+  /** `GET /api/v1/gitops/status`: List all sources, and the deployments that are delivered to Git with their last Argo CD status */
   getGitopsStatus(parameters?: GetGitopsStatusParameters, options?: CallOptions): Promise<GetGitopsStatusAnswer>
-  /** `POST /api/v1/gitops/sync`: Read one source now, or put one deployment right in Git and Argo CD; the latter is a job */
+  /** `POST /api/v1/gitops/sync`: Poll a source now, or start a job that reconciles a deployment in Git and Argo CD */
   postGitopsSync(parameters: PostGitopsSyncParameters, options?: WriteOptions): Promise<Sync | Job>
-  /** `GET /api/v1/gitops/history`: The commits of deployments, newest first, also of deleted ones; from the audit */
+  /** `GET /api/v1/gitops/history`: List deployment commits from the audit log, newest first. Includes deleted deployments */
   getGitopsHistory(parameters?: GetGitopsHistoryParameters, options?: CallOptions): Promise<GetGitopsHistoryAnswer>
-  /** `GET /api/v1/nodes/{name}/health`: How a node does, and did */
+  /** `GET /api/v1/nodes/{name}/health`: Get the current and past health of a node */
   getNodesNameHealth(parameters: GetNodesNameHealthParameters, options?: CallOptions): Promise<NodeHealth>
-  /** `GET /api/v1/analytics/nodes`: Every node as it is now */
+  /** `GET /api/v1/analytics/nodes`: List the current health of all nodes */
   getAnalyticsNodes(parameters?: GetAnalyticsNodesParameters, options?: CallOptions): Promise<VitalsPage>
-  /** `GET /api/v1/analytics/versions`: Versions of agents, with their nodes counted */
+  /** `GET /api/v1/analytics/versions`: Count nodes by agent version */
   getAnalyticsVersions(parameters?: GetAnalyticsVersionsParameters, options?: CallOptions): Promise<VersionSharePage>
-  /** `GET /api/v1/analytics/platforms`: Where nodes stand: cloud or on-premises, with their nodes counted */
+  /** `GET /api/v1/analytics/platforms`: Count nodes by environment: cloud or on-premises */
   getAnalyticsPlatforms(parameters?: GetAnalyticsPlatformsParameters, options?: CallOptions): Promise<PlatformSharePage>
-  /** `GET /api/v1/alerts`: Alerts, the newest first */
+  /** `GET /api/v1/alerts`: List alerts, newest first */
   getAlerts(parameters?: GetAlertsParameters, options?: CallOptions): Promise<AlertPage>
-  /** `GET /api/v1/analytics/anomalies`: What was found out of the ordinary, the newest first */
+  /** `GET /api/v1/analytics/anomalies`: List detected anomalies, newest first */
   getAnalyticsAnomalies(parameters?: GetAnalyticsAnomaliesParameters, options?: CallOptions): Promise<AlertPage>
-  /** `POST /api/v1/alerts/test`: Send a test to each receiver of alerts, and tell what each answered */
+  /** `POST /api/v1/alerts/test`: Send a test notification to each alert receiver and return the results */
   postAlertsTest(parameters?: PostAlertsTestParameters, options?: WriteOptions): Promise<PostAlertsTestAnswer>
-  /** `GET /api/v1/centrals`: The centrals of this cluster: who leads, who follows, how far behind */
+  /** `GET /api/v1/centrals`: List the centrals with their roles and replication lag */
   getCentrals(parameters?: GetCentralsParameters, options?: CallOptions): Promise<GetCentralsAnswer>
-  /** `POST /api/v1/centrals/hand-over`: Give the lead to another central; answered when that one leads */
+  /** `POST /api/v1/centrals/hand-over`: Hand leadership over to another central, and wait until it is the leader */
   postCentralsHandOver(parameters: PostCentralsHandOverParameters, options?: WriteOptions): Promise<PostCentralsHandOverAnswer>
-  /** `POST /api/v1/centrals/announce`: Tell agents where central is about to move; no address takes that back */
+  /** `POST /api/v1/centrals/announce`: Announce central's future addresses to agents. An empty list withdraws the announcement */
   postCentralsAnnounce(parameters: PostCentralsAnnounceParameters, options?: WriteOptions): Promise<PostCentralsAnnounceAnswer>
-  /** `GET /api/v1/freeze`: Whether the cluster is frozen */
+  /** `GET /api/v1/freeze`: Get the freeze status of the cluster */
   getFreeze(parameters?: GetFreezeParameters, options?: CallOptions): Promise<GetFreezeAnswer>
-  /** `POST /api/v1/freeze`: Freeze: stop all new stages */
+  /** `POST /api/v1/freeze`: Freeze the cluster: pause all new rollouts */
   postFreeze(parameters?: PostFreezeParameters, options?: WriteOptions): Promise<PostFreezeAnswer>
-  /** `POST /api/v1/thaw`: End a freeze */
+  /** `POST /api/v1/thaw`: Thaw the cluster */
   postThaw(parameters?: PostThawParameters, options?: WriteOptions): Promise<PostThawAnswer>
-  /** `GET /api/v1/gossip`: Members of gossip as central sees them, and how far its keys are */
+  /** `GET /api/v1/gossip`: Get the gossip members and the key rotation status */
   getGossip(parameters?: GetGossipParameters, options?: CallOptions): Promise<Gossip>
-  /** `POST /api/v1/gossip/rotation`: Rotate the group key of gossip; no member is dropped */
+  /** `POST /api/v1/gossip/rotation`: Rotate the gossip key without disconnecting members */
   postGossipRotation(parameters?: PostGossipRotationParameters, options?: WriteOptions): Promise<Gossip>
-  /** `GET /api/v1/actors`: All actors, by address */
+  /** `GET /api/v1/actors`: List actors, sorted by address */
   getActors(parameters?: GetActorsParameters, options?: CallOptions): Promise<ActorPage>
-  /** `GET /api/v1/actors/{address}`: One actor with its state and its machine, now or after any record */
+  /** `GET /api/v1/actors/{address}`: Get an actor with its state and statechart, now or at a past record */
   getActorsAddress(parameters: GetActorsAddressParameters, options?: CallOptions): Promise<ActorDetail>
-  /** `GET /api/v1/actors/{address}/events`: What the journal tells of one actor, newest first; a page may be short and still have a next */
+  /** `GET /api/v1/actors/{address}/events`: List the journal history of an actor, newest first. A short page can still have a next page */
   getActorsAddressEvents(parameters: GetActorsAddressEventsParameters, options?: CallOptions): Promise<EventPage>
-  /** `GET /api/v1/moment`: The record that was the newest at a time: `?at=` with it shows what central knew then */
+  /** `GET /api/v1/moment`: Find the latest record at a point in time. Pass it as `?at=` to read the state at that time */
   getMoment(parameters?: GetMomentParameters, options?: CallOptions): Promise<GetMomentAnswer>
-  /** `GET /api/v1/records`: The records around a sequence, the oldest first: each is a moment for `?at=` */
+  /** `GET /api/v1/records`: List the journal records around a sequence number, oldest first. Each is a valid value for `?at=` */
   getRecords(parameters?: GetRecordsParameters, options?: CallOptions): Promise<GetRecordsAnswer>
-  /** `GET /api/v1/records/{seq}`: One record, with what its actors said to one another */
+  /** `GET /api/v1/records/{seq}`: Get a journal record with the messages between its actors */
   getRecordsSeq(parameters: GetRecordsSeqParameters, options?: CallOptions): Promise<GetRecordsSeqAnswer>
-  /** `GET /api/v1/audit`: Who did what, newest first */
+  /** `GET /api/v1/audit`: List audit log entries, newest first */
   getAudit(parameters?: GetAuditParameters, options?: CallOptions): Promise<AuditPage>
-  /** `GET /api/v1/admin/status`: Health of the cluster, and who leads it */
+  /** `GET /api/v1/admin/status`: Get the cluster health and the current leader */
   getAdminStatus(parameters?: GetAdminStatusParameters, options?: CallOptions): Promise<GetAdminStatusAnswer>
-  /** `POST /api/v1/admin/rollback`: Bring back what a ConfigSet had: a new version, rolled out like any other */
+  /** `POST /api/v1/admin/rollback`: Restore an earlier version of a ConfigSet as a new version, and roll it out */
   postAdminRollback(parameters: PostAdminRollbackParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/admin/audit/{namespace}`: Who changed what at a path and below it, with the values before and after; newest first */
+  /** `GET /api/v1/admin/audit/{namespace}`: List changes at and below a path, with their authors and old and new values, newest first */
   getAdminAuditNamespace(parameters: GetAdminAuditNamespaceParameters, options?: CallOptions): Promise<GetAdminAuditNamespaceAnswer>
-  /** `GET /docs/reference/errors/{page}`: What an error code means and what to do */
+  /** `GET /docs/reference/errors/{page}`: Get the documentation of an error code */
   getDocsReferenceErrorsPage(parameters: GetDocsReferenceErrorsPageParameters, options?: CallOptions): Promise<string>
 }
 
@@ -4916,6 +5049,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postGroupsNameRolloutKeep: {"method":"POST","path":"/api/v1/groups/{name}/rollout/keep"},
   getGroupsNameUndo: {"method":"GET","path":"/api/v1/groups/{name}/undo","takesIndex":true},
   postGroupsNameRollback: {"method":"POST","path":"/api/v1/groups/{name}/rollback"},
+  getGroupsNameRevisionsRevisionTimeline: {"method":"GET","path":"/api/v1/groups/{name}/revisions/{revision}/timeline","takesIndex":true},
   getGroupsNameRevisionsRevisionCourse: {"method":"GET","path":"/api/v1/groups/{name}/revisions/{revision}/course","takesIndex":true},
   getNodeMap: {"method":"GET","path":"/api/v1/node-map","takesIndex":true},
   postGroupsNameTokens: {"method":"POST","path":"/api/v1/groups/{name}/tokens"},

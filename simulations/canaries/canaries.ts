@@ -20,7 +20,7 @@ export const CANARIES: readonly Canary[] = [
   // kernel
   {
     name: 'a fault keeps its changes',
-    harm: 'an input that faults halfway leaves what it had done by then, and harms others',
+    harm: 'a failed input leaves its partial changes in the state',
     promise: 7,
     file: 'runtime/kernel/fold',
     before: 'const draft = new Draft(below)',
@@ -29,7 +29,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'an effect never leaves the outbox',
-    harm: 'it is performed again and again',
+    harm: 'a completed effect runs repeatedly',
     promise: 7,
     file: 'runtime/kernel/fold',
     before: "{ do: 'effect-done', key },",
@@ -38,7 +38,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'a deadline that was moved fires early',
-    harm: 'what was given more time is given up',
+    harm: 'an extended deadline still expires at its old time',
     promise: 1,
     file: 'runtime/kernel/fold',
     before: 'if (deadline === undefined || deadline.dueMs > at.timeMs)',
@@ -47,7 +47,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'the audit believes that all went well',
-    harm: 'what was refused is answered as done when it is asked again',
+    harm: 'a retry of a rejected request reports success',
     promise: 11,
     file: 'runtime/kernel/fold',
     before: "const outcome = reply.ok ? { outcome: 'accepted' }",
@@ -56,7 +56,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'an actor looks at the clock',
-    harm: 'a restart comes to another state than the one before it left',
+    harm: 'the state after a restart differs from the state before it',
     promise: 6,
     file: 'actors/job/chart',
     before: 'createdAtMs: at.wallMs,',
@@ -66,7 +66,7 @@ export const CANARIES: readonly Canary[] = [
   // journal
   {
     name: 'the epoch before may write',
-    harm: 'the leader that was deposed last still appends',
+    harm: 'a deposed leader still appends to the journal',
     promise: 8,
     file: 'runtime/journal/check-append',
     before: 'if (draft.epoch < epoch)',
@@ -75,7 +75,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'a record is not held against its hash',
-    harm: 'a flipped bit is served as what was written',
+    harm: 'the journal returns a corrupted record as valid',
     promise: 11,
     file: 'runtime/journal/record-hash',
     before: 'if (recordHash(record) !== record.hash)',
@@ -85,7 +85,7 @@ export const CANARIES: readonly Canary[] = [
   // scheduler
   {
     name: 'the answer is before the append',
-    harm: 'an admin is told of a job that is nowhere after a crash',
+    harm: 'an acknowledged job is lost in a crash',
     promise: 1,
     file: 'runtime/engine/create-leader',
     before: 'await journal.append(request)',
@@ -104,7 +104,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'both of two racing writes pass',
-    harm: 'one admin overwrites what another has just changed',
+    harm: "one admin overwrites another admin's concurrent change",
     promise: 3,
     file: 'runtime/engine/prepare-apply',
     before: 'if (ifMatch === undefined)',
@@ -114,7 +114,7 @@ export const CANARIES: readonly Canary[] = [
   // step runner
   {
     name: 'a new leader does not look first',
-    harm: 'what the one before had done is done twice',
+    harm: 'a new leader repeats the work of the previous leader',
     promise: 7,
     file: 'runtime/engine/step-runner',
     before: 'this.#takeUp(true)',
@@ -123,7 +123,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'unknown is taken for absent',
-    harm: 'what may have happened is done again',
+    harm: 'an effect with an unknown result runs again',
     promise: 7,
     file: 'runtime/engine/step-runner',
     before: "if (observed === 'unknown')",
@@ -142,7 +142,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'another revision is counted',
-    harm: 'a candidate commits on what nodes said of the one before',
+    harm: 'a candidate commits on acknowledgements of the previous revision',
     promise: 3,
     file: 'actors/vocabulary/counts',
     before: 'progress === null || progress.revision !== wanted.revision',
@@ -161,7 +161,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'the dead have applied',
-    harm: 'nodes that died of a value count for it',
+    harm: 'nodes that a value crashed count toward its commit',
     promise: 3,
     file: 'actors/vocabulary/counts',
     before: 'return counts.applied - counts.appliedOffline',
@@ -171,7 +171,7 @@ export const CANARIES: readonly Canary[] = [
   // agent store
   {
     name: 'a word is given before it is durable',
-    harm: 'after a power cut a node is older than what it told central',
+    harm: 'after a power cut, a node runs an older revision than it reported',
     promise: 4,
     file: 'agent/store/agent-store',
     before: 'await this.#file.write(',
@@ -198,7 +198,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'a deposed central is obeyed',
-    harm: 'a node follows who does not lead any more',
+    harm: 'a node follows a deposed leader',
     promise: 8,
     file: 'agent/groups/group-host',
     before: 'if (against < 0)',
@@ -207,8 +207,8 @@ export const CANARIES: readonly Canary[] = [
     title: 'a central of an older epoch commands nothing, also after a restart',
   },
   {
-    name: 'a step back is not told',
-    harm: 'a node runs older configuration, and nobody hears of it',
+    name: 'a fallback is not reported',
+    harm: 'a node runs an older revision without central knowing',
     promise: 4,
     file: 'agent/groups/reconcile',
     before: 'goal.revision > active.revision)',
@@ -218,7 +218,7 @@ export const CANARIES: readonly Canary[] = [
   // socket
   {
     name: 'silence is consent',
-    harm: 'processes that never answered have applied',
+    harm: 'processes that never acknowledged count as applied',
     promise: 3,
     file: 'agent/groups/round',
     before: "result: { ok: false, reason: bounded([...all.slice(0, NAMED_MAX), ...more].join('; ')) },",
@@ -237,7 +237,7 @@ export const CANARIES: readonly Canary[] = [
   // link
   {
     name: 'a new link begins with silence',
-    harm: 'what happened while it was down stays unknown',
+    harm: 'changes during the outage are never detected',
     promise: 5,
     file: 'agent/central-link/reporter',
     before: 'for (const group of this.#options.groups())',
@@ -256,7 +256,7 @@ export const CANARIES: readonly Canary[] = [
   // gossip
   {
     name: 'an objection does not outrank',
-    harm: 'who lives cannot say so, and is buried',
+    harm: 'a live member cannot refute a suspicion, and is declared dead',
     promise: 10,
     file: 'runtime/gossip/core/own-record',
     before: 'self.incarnation = update.incarnation + 1',
@@ -265,7 +265,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'one accuser is enough',
-    harm: 'one member with a bad network buries others for everybody',
+    harm: 'one member with a bad network gets healthy members declared dead',
     promise: 10,
     file: 'runtime/gossip/core/apply-update',
     before: 'const DECLARERS_WANTED = 2',
@@ -273,7 +273,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/gossip/core/member',
   },
   {
-    name: 'gossip is believed, whatever the link says',
+    name: 'gossip overrides a working link',
     harm: 'a node that speaks with central is declared dead',
     promise: 10,
     file: 'runtime/central/membership/judge-liveness',
@@ -292,7 +292,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/engine/lease',
   },
   {
-    name: 'beats are not heard',
+    name: 'leader heartbeats are ignored',
     harm: 'a quiet cluster changes its leader again and again',
     promise: 8,
     file: 'runtime/engine/follower',

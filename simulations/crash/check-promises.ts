@@ -21,10 +21,10 @@ async function checkJobs({ control }: CrashCluster): Promise<void> {
     assert(job !== undefined, `the accepted job ${id} (${request.method} ${request.path}) is gone`)
     const hasReason = job.state === 'paused' && job.reason !== undefined
     const hasEnded = ['succeeded', 'failed', 'cancelled'].includes(job.state)
-    assert(hasEnded || hasReason, `job ${id} neither ended nor says why: ${JSON.stringify(job)}`)
+    assert(hasEnded || hasReason, `job ${id} neither ended nor has a reason: ${JSON.stringify(job)}`)
     jobs.delete(id)
   }
-  assert.deepEqual([...jobs.keys()], [], 'jobs that nobody was promised')
+  assert.deepEqual([...jobs.keys()], [], 'jobs that no caller was acknowledged for')
 }
 
 /** The newest writes, sent once more under their keys, are still the same jobs. */

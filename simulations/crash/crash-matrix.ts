@@ -63,7 +63,7 @@ function victimsOf(cluster: CrashCluster, point: FaultPoint): readonly Member[] 
 
 function pick(members: readonly Member[], random: Random): Member {
   const member = members[Math.floor(random.fraction() * members.length)]
-  if (member === undefined) throw new RangeError('there is nobody to kill')
+  if (member === undefined) throw new RangeError('no member is left to kill')
   return member
 }
 

@@ -36,7 +36,7 @@ async function main([socket = '', name = '', log = '', ...groups]: readonly stri
 function behave(name: string, { next }: Change): unknown {
   const [verb, whom = name] = String(next.values[BEHAVIOUR_KEY] ?? '').split(' ')
   if (whom !== name) return undefined
-  if (verb === 'reject') throw new Error(`${name} was told to reject revision ${next.revision}`)
+  if (verb === 'reject') throw new Error(`${name} is configured to reject revision ${next.revision}`)
   if (verb === 'hang') return new Promise(() => undefined)
   if (verb === 'exit') process.exit(EXIT_CODE)
   return undefined

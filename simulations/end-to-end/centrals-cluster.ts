@@ -178,7 +178,7 @@ export async function strike(cluster: CentralsCluster, random: Random): Promise<
     await cluster.restart(struck)
   } else await standStill(struck.member.program, stillMs)
   await sleep(between(BETWEEN_MS, random))
-  return `${isLeader ? 'the leader' : 'a follower'} was ${isToldToEnd ? 'told to end' : what}`
+  return `${isLeader ? 'the leader' : 'a follower'} was ${isToldToEnd ? 'stopped gracefully' : what}`
 }
 
 async function standStill(program: ChildProgram, stillMs: number): Promise<void> {

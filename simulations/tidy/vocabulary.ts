@@ -43,5 +43,5 @@ export function checkVocabulary(files: readonly ProjectFile[]): string[] {
 function proseOf(file: ProjectFile): string {
   if (file.path.endsWith('.md')) return file.text.replaceAll(/`[^`\n]*`/g, '')
   const { code, uncommented } = asSource(file)
-  return uncommented.replaceAll(/\S/g, (letter, at: number) => (code[at] === ' ' ? letter : '_'))
+  return uncommented.replaceAll(/\S/g, (letter, at: number) => (code[at] === ' ' ? letter : '#'))
 }

@@ -182,7 +182,7 @@ class CallbackModule(CallbackBase):
         self.unknown_variables.update(r'(?<![\w/-])' + re.escape(str(name)) + suffix for name in names)
 
     def gap_of(self, written, turns, status):
-        """Why the result of the check says nothing about the apply. None if it does."""
+        """Why the check's result does not predict the apply. None if it does."""
         gaps = [turn['gap'] for turn in turns if turn['gap'] and (turn['gap'] != 'failed' or self.has_pending_effect)]
         if gaps:
             return 'failed' if 'failed' in gaps else gaps[0]
@@ -341,7 +341,7 @@ class CallbackModule(CallbackBase):
         if not self.has_failed and not any(stats.failures.values()):
             self.keep(stats)
         self.say('ended')
-        # Ansible itself ends with 0 when no host matched, or when it was told to pass over an unreachable one.
+        # Ansible exits with code 0 when no host matched, or when it ignores an unreachable host.
         if self.has_failed:
             sys.exit(2)
 `

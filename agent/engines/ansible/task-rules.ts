@@ -79,7 +79,7 @@ def danger_of(task, args):
 
 
 def is_declared_safe(task, args):
-    """Whether the module, or the author of the task, says that it only reads or creates."""
+    """Whether the module or the task's author declares that the task only reads or creates."""
     if module_of(task) in ('uri', 'win_uri'):
         return str(args.get('method', 'GET')).upper() in ('GET', 'HEAD')
     is_read_only = [str(one).lower() for one in as_list(task.changed_when)] in (['false'], ['no'])

@@ -59,7 +59,7 @@ async function takeCovered(context: BenchContext, program: ChildProgram): Promis
   const file = join(tempDir(context), 'covered.json')
   program.write(`${file}\n`)
   return program.waitUntil(
-    'it has told what ran',
+    'it has reported its results',
     async () => JSON.parse(await readFile(file, 'utf8')) as string[],
   )
 }

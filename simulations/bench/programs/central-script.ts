@@ -38,7 +38,7 @@ export async function saidAfter<T>(program: ChildProgram, word: string): Promise
   const prefix = `${word} `
   const before = program.stdout.length
   program.write(`${word}\n`)
-  const line = await program.waitUntil(`it says ${word}`, () => {
+  const line = await program.waitUntil(`it prints ${word}`, () => {
     const said = program.stdout.slice(before)
     const end = said.indexOf('\n')
     return said.startsWith(prefix) && end > 0 && said.slice(prefix.length, end)

@@ -733,6 +733,132 @@ func (e GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs) Valid() bool {
 	}
 }
 
+// Defines values for GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor.
+const (
+	GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsForBake   GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor = "bake"
+	GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsForPerson GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor = "person"
+)
+
+// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor enum.
+func (e GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor) Valid() bool {
+	switch e {
+	case GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsForBake:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsForPerson:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs.
+const (
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsAbsent        GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "absent"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsAlive         GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "alive"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsApplied       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "applied"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsDraining      GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "draining"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsGone          GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "gone"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHasIt         GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "has it"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsLeft          GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "left"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "not offered yet"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsOffered       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "offered"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsOffline       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "offline"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsRefused       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "refused"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStale         GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "stale"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStored        GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "stored"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsSuspect       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "suspect"
+)
+
+// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs enum.
+func (e GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs) Valid() bool {
+	switch e {
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsAbsent:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsAlive:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsApplied:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsDraining:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsGone:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHasIt:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsLeft:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsNotOfferedYet:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsOffered:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsOffline:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsRefused:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStale:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStored:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsSuspect:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs.
+const (
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsAbsent        GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "absent"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsAlive         GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "alive"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsApplied       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "applied"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsDraining      GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "draining"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsGone          GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "gone"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHasIt         GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "has it"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsLeft          GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "left"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "not offered yet"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsOffered       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "offered"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsOffline       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "offline"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsRefused       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "refused"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStale         GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "stale"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStored        GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "stored"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsSuspect       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "suspect"
+)
+
+// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs enum.
+func (e GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs) Valid() bool {
+	switch e {
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsAbsent:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsAlive:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsApplied:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsDraining:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsGone:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHasIt:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsLeft:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsNotOfferedYet:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsOffered:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsOffline:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsRefused:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStale:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStored:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsSuspect:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetHealthAnswerStatus.
 const (
 	GetHealthAnswerStatusLive GetHealthAnswerStatus = "live"
@@ -892,6 +1018,60 @@ func (e GetNodeMapAnswerPartsStandingsIs) Valid() bool {
 	case GetNodeMapAnswerPartsStandingsIsStored:
 		return true
 	case GetNodeMapAnswerPartsStandingsIsSuspect:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetNodeMapAnswerPartsStatusesIs.
+const (
+	GetNodeMapAnswerPartsStatusesIsAbsent        GetNodeMapAnswerPartsStatusesIs = "absent"
+	GetNodeMapAnswerPartsStatusesIsAlive         GetNodeMapAnswerPartsStatusesIs = "alive"
+	GetNodeMapAnswerPartsStatusesIsApplied       GetNodeMapAnswerPartsStatusesIs = "applied"
+	GetNodeMapAnswerPartsStatusesIsDraining      GetNodeMapAnswerPartsStatusesIs = "draining"
+	GetNodeMapAnswerPartsStatusesIsGone          GetNodeMapAnswerPartsStatusesIs = "gone"
+	GetNodeMapAnswerPartsStatusesIsHasIt         GetNodeMapAnswerPartsStatusesIs = "has it"
+	GetNodeMapAnswerPartsStatusesIsLeft          GetNodeMapAnswerPartsStatusesIs = "left"
+	GetNodeMapAnswerPartsStatusesIsNotOfferedYet GetNodeMapAnswerPartsStatusesIs = "not offered yet"
+	GetNodeMapAnswerPartsStatusesIsOffered       GetNodeMapAnswerPartsStatusesIs = "offered"
+	GetNodeMapAnswerPartsStatusesIsOffline       GetNodeMapAnswerPartsStatusesIs = "offline"
+	GetNodeMapAnswerPartsStatusesIsRefused       GetNodeMapAnswerPartsStatusesIs = "refused"
+	GetNodeMapAnswerPartsStatusesIsStale         GetNodeMapAnswerPartsStatusesIs = "stale"
+	GetNodeMapAnswerPartsStatusesIsStored        GetNodeMapAnswerPartsStatusesIs = "stored"
+	GetNodeMapAnswerPartsStatusesIsSuspect       GetNodeMapAnswerPartsStatusesIs = "suspect"
+)
+
+// Valid indicates whether the value is a known member of the GetNodeMapAnswerPartsStatusesIs enum.
+func (e GetNodeMapAnswerPartsStatusesIs) Valid() bool {
+	switch e {
+	case GetNodeMapAnswerPartsStatusesIsAbsent:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsAlive:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsApplied:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsDraining:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsGone:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsHasIt:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsLeft:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsNotOfferedYet:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsOffered:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsOffline:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsRefused:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsStale:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsStored:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsSuspect:
 		return true
 	default:
 		return false
@@ -2673,10 +2853,10 @@ type Actor struct {
 	Ended      bool   `json:"ended"`
 	Kind       string `json:"kind"`
 
-	// Machine the chart and version it was born with
+	// Machine the statechart and version that the actor was created with
 	Machine string `json:"machine"`
 
-	// State as people read it: `rolling.paused`
+	// State the state in dotted form, such as `rolling.paused`
 	State  string `json:"state"`
 	Timers int64  `json:"timers"`
 }
@@ -2698,10 +2878,10 @@ type ActorDetail struct {
 	Index string `json:"index"`
 	Kind  string `json:"kind"`
 
-	// Machine the chart and version it was born with
+	// Machine the statechart and version that the actor was created with
 	Machine string `json:"machine"`
 
-	// State as people read it: `rolling.paused`
+	// State the state in dotted form, such as `rolling.paused`
 	State  string `json:"state"`
 	Timers []struct {
 		DueMs float64 `json:"dueMs"`
@@ -2717,7 +2897,7 @@ type ActorDetail struct {
 type ActorPage struct {
 	Items []Actor `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -2757,7 +2937,7 @@ type AlertState string
 type AlertPage struct {
 	Items []Alert `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -2771,10 +2951,10 @@ type APIKey struct {
 	// ExpiresAt ISO 8601, UTC
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// ID its name: the audit has it as `key/ID`
+	// ID the key name, shown as `key/ID` in the audit log
 	ID string `json:"id"`
 
-	// Person whose it is
+	// Person the user who owns the key
 	Person   *string     `json:"person,omitempty"`
 	ReadOnly bool        `json:"readOnly"`
 	State    APIKeyState `json:"state"`
@@ -2788,22 +2968,26 @@ type APIKeyState string
 type APIKeyPage struct {
 	Items []APIKey `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // App defines model for App.
 type App struct {
-	// Applied the commit that runs
+	// Applied the running commit
 	Applied *string `json:"applied"`
 
-	// HeardAt ISO 8601, UTC
-	HeardAt  time.Time   `json:"heardAt"`
-	Liveness AppLiveness `json:"liveness"`
-	Name     string      `json:"name"`
-	Node     string      `json:"node"`
+	// HeardAt Use `lastSeenAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
+	HeardAt time.Time `json:"heardAt"`
 
-	// Reason why it is not as the repository says; otherwise empty
+	// LastSeenAt ISO 8601, UTC
+	LastSeenAt *time.Time  `json:"lastSeenAt,omitempty"`
+	Liveness   AppLiveness `json:"liveness"`
+	Name       string      `json:"name"`
+	Node       string      `json:"node"`
+
+	// Reason why the application differs from the repository, or empty
 	Reason   string `json:"reason"`
 	Services []struct {
 		Health string `json:"health"`
@@ -2811,7 +2995,7 @@ type App struct {
 	} `json:"services"`
 	State AppState `json:"state"`
 
-	// Wanted the commit that the repository has
+	// Wanted the commit in the repository
 	Wanted *string `json:"wanted"`
 }
 
@@ -2825,7 +3009,7 @@ type AppState string
 type AppPage struct {
 	Items []App `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -2843,10 +3027,10 @@ type Audit struct {
 	// ID TIMELINE-SEQ.K
 	ID string `json:"id"`
 
-	// IP from where somebody asked
+	// IP the caller's IP address
 	IP *string `json:"ip,omitempty"`
 
-	// Message why they asked
+	// Message the change message
 	Message  *string      `json:"message,omitempty"`
 	Outcome  AuditOutcome `json:"outcome"`
 	Resource string       `json:"resource"`
@@ -2860,7 +3044,7 @@ type AuditOutcome string
 type AuditPage struct {
 	Items []Audit `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -2869,7 +3053,7 @@ type CatalogEntry struct {
 	About   string                `json:"about"`
 	Engines []CatalogEntryEngines `json:"engines"`
 
-	// Fallback what new deployments get, since the newest went back
+	// Fallback the version that new deployments use because the latest version was rolled back
 	Fallback *int64                     `json:"fallback,omitempty"`
 	For      []string                   `json:"for"`
 	Form     map[string]json.RawMessage `json:"form"`
@@ -2888,7 +3072,7 @@ type CatalogEntryEngines string
 type CatalogEntryPage struct {
 	Items []CatalogEntry `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -2902,10 +3086,10 @@ type Central struct {
 	// Since ISO 8601, UTC
 	Since time.Time `json:"since"`
 
-	// Unable why it would not take the lead now
+	// Unable why this central cannot become the leader now
 	Unable *string `json:"unable,omitempty"`
 
-	// URL where REST is
+	// URL the URL of the REST API
 	URL string `json:"url"`
 }
 
@@ -2914,17 +3098,17 @@ type CentralRole string
 
 // Check defines model for Check.
 type Check struct {
-	// All what must be well, written as in the `checks` of a policy
+	// All the health checks that must all pass, in the same format as the `checks` of a policy
 	All    []Check_All_Item  `json:"all"`
 	By     string            `json:"by"`
 	Kind   string            `json:"kind"`
 	Labels map[string]string `json:"labels"`
 	Name   string            `json:"name"`
 
-	// Namespace the Namespace that owns it
+	// Namespace the Namespace that owns the resource
 	Namespace *string `json:"namespace,omitempty"`
 	Source    *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
@@ -2939,7 +3123,7 @@ type Check struct {
 type CheckAll0 struct {
 	Max *float64 `json:"max,omitempty"`
 
-	// Metric what processes report by this name
+	// Metric the name of a metric that processes report
 	Metric           string   `json:"metric"`
 	Min              *float64 `json:"min,omitempty"`
 	WorseThanControl *string  `json:"worseThanControl,omitempty"`
@@ -2950,14 +3134,14 @@ type CheckAll1 struct {
 	Max *float64 `json:"max,omitempty"`
 	Min *float64 `json:"min,omitempty"`
 
-	// Prometheus a query; its highest value counts
+	// Prometheus a PromQL query. The check uses its highest value
 	Prometheus       string  `json:"prometheus"`
 	WorseThanControl *string `json:"worseThanControl,omitempty"`
 }
 
 // CheckAll2 defines model for Check.All.2.
 type CheckAll2 struct {
-	// Heartbeat a statistic of the agents, as `loopLagMs`
+	// Heartbeat an agent statistic, such as `loopLagMs`
 	Heartbeat        string   `json:"heartbeat"`
 	Max              *float64 `json:"max,omitempty"`
 	Min              *float64 `json:"min,omitempty"`
@@ -2969,7 +3153,7 @@ type CheckAll3 struct {
 	Max *float64 `json:"max,omitempty"`
 	Min *float64 `json:"min,omitempty"`
 
-	// URL a name that `konor up --check-url NAME=URL` gives, such as smoke
+	// URL a name defined by `konor up --check-url NAME=URL`, such as smoke
 	URL string `json:"url"`
 }
 
@@ -2978,7 +3162,7 @@ type CheckAll4 struct {
 	Max *float64 `json:"max,omitempty"`
 	Min *float64 `json:"min,omitempty"`
 
-	// Program a name that `konor up --check-program NAME=PATH` gives, such as smoke
+	// Program a name defined by `konor up --check-program NAME=PATH`, such as smoke
 	Program string `json:"program"`
 }
 
@@ -2991,7 +3175,7 @@ type Check_All_Item struct {
 type CheckPage struct {
 	Items []Check `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -3006,14 +3190,14 @@ type ConfigSet struct {
 type ConfigSetPage struct {
 	Items []ConfigSet `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Dependencies defines model for Dependencies.
 type Dependencies struct {
 	Edges []struct {
-		// From the one that needs
+		// From the dependent deployment
 		From    string   `json:"from"`
 		Outputs []string `json:"outputs"`
 		To      string   `json:"to"`
@@ -3021,15 +3205,15 @@ type Dependencies struct {
 	Nodes []struct {
 		For []string `json:"for"`
 
-		// Held why it is ready, and yet not as declared
+		// Held why a ready deployment differs from its manifest
 		Held *string `json:"held,omitempty"`
 
-		// NeedsOthers it refers to one that the reader may not see
+		// NeedsOthers true if it depends on a deployment that the caller cannot view
 		NeedsOthers *bool                  `json:"needsOthers,omitempty"`
 		Path        string                 `json:"path"`
 		State       DependenciesNodesState `json:"state"`
 
-		// Step one more than the last that it needs
+		// Step the position in dependency order: one more than its highest dependency
 		Step int64  `json:"step"`
 		Uses string `json:"uses"`
 	} `json:"nodes"`
@@ -3039,7 +3223,7 @@ type Dependencies struct {
 		HasOthers   bool     `json:"hasOthers"`
 	} `json:"touches,omitempty"`
 
-	// Unconnected deployments without an edge, which are left out
+	// Unconnected the number of deployments that are omitted because they have no edges
 	Unconnected int64 `json:"unconnected"`
 }
 
@@ -3050,7 +3234,7 @@ type DependenciesNodesState string
 type Deployment struct {
 	Actions []DeploymentActions `json:"actions"`
 
-	// Behind why it is not with the newest version
+	// Behind why the deployment is not on the latest version
 	Behind *struct {
 		Is     DeploymentBehindIs `json:"is"`
 		Reason string             `json:"reason"`
@@ -3062,10 +3246,10 @@ type Deployment struct {
 			Application string `json:"application"`
 			Health      string `json:"health"`
 
-			// Message why it is not through
+			// Message why the sync is not complete
 			Message *string `json:"message,omitempty"`
 
-			// Revision the commit that `sync` speaks of
+			// Revision the commit that `sync` refers to
 			Revision *string `json:"revision,omitempty"`
 
 			// SeenAt ISO 8601, UTC
@@ -3074,12 +3258,12 @@ type Deployment struct {
 		} `json:"argocd,omitempty"`
 		Branch string `json:"branch"`
 
-		// Commit left out before the first push
+		// Commit omitted before the first push
 		Commit *string `json:"commit,omitempty"`
 		Folder string  `json:"folder"`
 		Source string  `json:"source"`
 
-		// Unwatched without Argo CD: a sentence that says how little is known
+		// Unwatched set when Argo CD is not used, to explain that the cluster state is not monitored
 		Unwatched *string `json:"unwatched,omitempty"`
 		URL       string  `json:"url"`
 	} `json:"delivery,omitempty"`
@@ -3091,22 +3275,33 @@ type Deployment struct {
 		Line       *int64  `json:"line,omitempty"`
 		Summary    string  `json:"summary"`
 	} `json:"diagnostics,omitempty"`
-	Engine DeploymentEngine `json:"engine"`
-	For    []string         `json:"for"`
 
-	// Held what is declared was aborted, and what ran before still does
+	// DriftCheckError since when drift checks have failed, and why
+	DriftCheckError *string `json:"driftCheckError,omitempty"`
+
+	// DriftCheckedAt when the last drift check finished
+	DriftCheckedAt *time.Time       `json:"driftCheckedAt,omitempty"`
+	Engine         DeploymentEngine `json:"engine"`
+	For            []string         `json:"for"`
+
+	// Held set if the latest change was aborted and the previous configuration is still running
 	Held   *string           `json:"held,omitempty"`
 	Job    string            `json:"job"`
 	Labels map[string]string `json:"labels"`
 
-	// Latest the newest version of the offer
+	// Latest the latest version of the offer
 	Latest int64 `json:"latest"`
 
-	// LookedAt when a look last said how it stands, as ordered or not
+	// LookedAt Use `driftCheckedAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	LookedAt *time.Time `json:"lookedAt,omitempty"`
 	Needs    []string   `json:"needs"`
 
-	// NextLookAt when the next look for drift is due; left out where none is planned
+	// NextDriftCheckAt when the next drift check is due. Omitted if none is scheduled
+	NextDriftCheckAt *time.Time `json:"nextDriftCheckAt,omitempty"`
+
+	// NextLookAt Use `nextDriftCheckAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	NextLookAt *time.Time `json:"nextLookAt,omitempty"`
 	Notes      []struct {
 		Address       *string             `json:"address,omitempty"`
@@ -3115,18 +3310,18 @@ type Deployment struct {
 		Text          string              `json:"text"`
 	} `json:"notes,omitempty"`
 
-	// On the node that runs its engine
+	// On the runner node that runs the engine
 	On         *string                    `json:"on"`
 	Outputs    map[string]json.RawMessage `json:"outputs"`
 	Overridden []struct {
-		// By a later ConfigSet with these keys
+		// By a later ConfigSet in the group that overrides these keys
 		By    string   `json:"by"`
 		Group string   `json:"group"`
 		Keys  []string `json:"keys"`
 	} `json:"overridden,omitempty"`
 	Path string `json:"path"`
 
-	// Pinned its document names `version`
+	// Pinned true if the manifest sets `version`
 	Pinned *bool `json:"pinned,omitempty"`
 	Plan   struct {
 		Add     int64 `json:"add"`
@@ -3139,19 +3334,19 @@ type Deployment struct {
 	PlanDigest *string `json:"planDigest,omitempty"`
 	Prefix     *string `json:"prefix,omitempty"`
 
-	// Rollout the job that rolls its newest outputs out
+	// Rollout the job that rolls out the latest outputs
 	Rollout *string `json:"rollout,omitempty"`
 
-	// Running the version with which it was last seen ready
+	// Running the offer version with which the deployment was last ready
 	Running *int64 `json:"running,omitempty"`
 
-	// SeenAt when its engine last said that all is as ordered
+	// SeenAt when the engine last reported that the resources match the desired state
 	SeenAt *time.Time `json:"seenAt,omitempty"`
 	Share  []string   `json:"share"`
 
-	// Shared it is only shared with the caller: all but path, offer, engine, state and outputs is left empty
+	// Shared set if the deployment is only shared with the caller. All fields except path, offer, engine, state and outputs are then empty
 	Shared *struct {
-		// Sealed the names of its sensitive outputs
+		// Sealed the names of the sensitive outputs
 		Sealed []string `json:"sealed"`
 	} `json:"shared,omitempty"`
 	State   DeploymentState `json:"state"`
@@ -3161,7 +3356,8 @@ type Deployment struct {
 		Why     *string                 `json:"why,omitempty"`
 	} `json:"unknown,omitempty"`
 
-	// Unlooked looks for drift fail: since when, and why
+	// Unlooked Use `driftCheckError`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	Unlooked *string `json:"unlooked,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
@@ -3170,10 +3366,10 @@ type Deployment struct {
 	UsedBy    []string           `json:"usedBy"`
 	Uses      string             `json:"uses"`
 
-	// Version of the offer: the one that is declared
+	// Version the desired version of the offer
 	Version int64 `json:"version"`
 
-	// WaitsFor what has to happen next, and why
+	// WaitsFor what the deployment is waiting for, and why
 	WaitsFor *string                    `json:"waitsFor,omitempty"`
 	With     map[string]json.RawMessage `json:"with"`
 }
@@ -3201,7 +3397,7 @@ type DeploymentUpgrade string
 
 // Deployments defines model for Deployments.
 type Deployments struct {
-	// Counts of all pages, by every filter but `state`
+	// Counts counts across all pages, with every filter except `state` applied
 	Counts struct {
 		Changing  int64 `json:"changing"`
 		Committed int64 `json:"committed"`
@@ -3214,11 +3410,11 @@ type Deployments struct {
 		Unknown   int64 `json:"unknown"`
 	} `json:"counts"`
 
-	// Held of those that are counted as ready or committed
+	// Held how many of the ready or committed deployments are held
 	Held  int64        `json:"held"`
 	Items []Deployment `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -3236,7 +3432,7 @@ type Diff struct {
 	} `json:"groups"`
 	Hidden []string `json:"hidden,omitempty"`
 
-	// Nodes nodes that come to a group, or lose it, because its selector changes
+	// Nodes the nodes that join or leave a group because its selector changes
 	Nodes []struct {
 		Group   string   `json:"group"`
 		Joining []string `json:"joining"`
@@ -3274,7 +3470,7 @@ type DiffDeployments0 struct {
 	} `json:"notes,omitempty"`
 	Path string `json:"path"`
 
-	// Text as the engine shows it
+	// Text the plan as the engine prints it
 	Text string `json:"text"`
 }
 
@@ -3288,7 +3484,7 @@ type DiffDeployments0NotesKind string
 type DiffDeployments1 struct {
 	Path string `json:"path"`
 
-	// Unplanned why there is no plan to show
+	// Unplanned why no plan is available
 	Unplanned string `json:"unplanned"`
 }
 
@@ -3332,7 +3528,7 @@ type EnginePlan struct {
 	} `json:"notes,omitempty"`
 	Path string `json:"path"`
 
-	// Text as the engine shows it
+	// Text the plan as the engine prints it
 	Text string `json:"text"`
 }
 
@@ -3350,12 +3546,12 @@ type EntryDiff struct {
 	// Before any JSON value
 	Before json.RawMessage `json:"before,omitempty"`
 
-	// From the path whose value is effective after the change
+	// From the ConfigSet that provides the effective value after the change
 	From *string     `json:"from,omitempty"`
 	Key  string      `json:"key"`
 	Op   EntryDiffOp `json:"op"`
 
-	// Resealed in the history of a path, of a sealed value: whether it stayed, and only its seal is new
+	// Resealed in a ConfigSet's history, true if a sealed value was only re-encrypted
 	Resealed *bool `json:"resealed,omitempty"`
 }
 
@@ -3379,7 +3575,7 @@ type Event struct {
 type EventPage struct {
 	Items []Event `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -3435,10 +3631,10 @@ type GetAdminStatusAnswer struct {
 	Leader  *Central  `json:"leader"`
 	Nodes   []Central `json:"nodes"`
 
-	// RaftIndex the newest record that this central has folded
+	// RaftIndex the sequence number of the last record that this central applied
 	RaftIndex int64 `json:"raftIndex"`
 
-	// RaftTerm the epoch
+	// RaftTerm the leader epoch
 	RaftTerm int64                      `json:"raftTerm"`
 	Status   GetAdminStatusAnswerStatus `json:"status"`
 }
@@ -3455,7 +3651,7 @@ type GetCentralsAnswer struct {
 type GetEngineStatesPathAnswer struct {
 	Path string `json:"path"`
 
-	// State the state file in base64; at most 24 MiB
+	// State the base64-encoded state file, at most 24 MiB
 	State string `json:"state"`
 }
 
@@ -3467,11 +3663,11 @@ type GetFleetDiffAnswer struct {
 		Group   string      `json:"group"`
 		Policy  string      `json:"policy"`
 
-		// Running the revision that its nodes have
+		// Running the revision that the group's nodes run
 		Running int64 `json:"running"`
 	} `json:"groups"`
 	Look *struct {
-		// Told nodes that have told what they run
+		// Told the number of nodes that reported their revisions
 		Told          int64    `json:"told"`
 		TooOld        []string `json:"tooOld"`
 		Unheard       []string `json:"unheard"`
@@ -3492,7 +3688,7 @@ type GetGitopsHistoryAnswer struct {
 		At     time.Time `json:"at"`
 		Branch string    `json:"branch"`
 
-		// By who ordered it
+		// By the caller who requested the change
 		By         string `json:"by"`
 		Commit     string `json:"commit"`
 		Deployment string `json:"deployment"`
@@ -3501,7 +3697,7 @@ type GetGitopsHistoryAnswer struct {
 		Source     string `json:"source"`
 	} `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -3509,7 +3705,7 @@ type GetGitopsHistoryAnswer struct {
 type GetGitopsStatusAnswer struct {
 	Items []Deployment `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next    *string  `json:"next"`
 	Sources []Source `json:"sources"`
 }
@@ -3529,7 +3725,7 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 		// At ISO 8601, UTC
 		At time.Time `json:"at"`
 
-		// By a principal, or `policy/NAME`
+		// By a caller, or `policy/NAME`
 		By     *string `json:"by,omitempty"`
 		Detail *string `json:"detail,omitempty"`
 		Seq    int64   `json:"seq"`
@@ -3539,7 +3735,7 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 	EndedAt *time.Time `json:"endedAt,omitempty"`
 	Group   string     `json:"group"`
 
-	// IsPartial the journal is not read to the end yet: ask again
+	// IsPartial true if central is still reading the journal. Repeat the request for the rest
 	IsPartial *bool  `json:"isPartial,omitempty"`
 	IsUndone  *bool  `json:"isUndone,omitempty"`
 	LeftOut   *int64 `json:"leftOut,omitempty"`
@@ -3555,7 +3751,7 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 	} `json:"phases"`
 	Revision int64 `json:"revision"`
 
-	// Unknown why nothing, or nothing further, is known
+	// Unknown why the timeline is missing or incomplete
 	Unknown *string `json:"unknown,omitempty"`
 
 	// UpTo ISO 8601, UTC
@@ -3567,22 +3763,22 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 			Nodes map[string]int64 `json:"nodes"`
 		} `json:"counts"`
 
-		// Nodes nodes that no earlier wave had reached
+		// Nodes the number of nodes that this wave adds
 		Nodes int64 `json:"nodes"`
 
-		// OfferedAt left out while the wave is only planned
+		// OfferedAt omitted until the wave starts
 		OfferedAt *time.Time `json:"offeredAt,omitempty"`
 		Target    string     `json:"target"`
 		Troubled  int64      `json:"troubled"`
 
-		// Ways all nodes of a small wave; of a large one the first in trouble
+		// Ways the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first
 		Ways []struct {
 			Node  string `json:"node"`
 			Steps []struct {
 				// At ISO 8601, UTC
 				At time.Time `json:"at"`
 
-				// Is `has it`: the agent serves the revision; `applied`: a program said so
+				// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 				Is     GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs `json:"is"`
 				Reason *string                                                    `json:"reason,omitempty"`
 			} `json:"steps"`
@@ -3594,7 +3790,7 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 			// At ISO 8601, UTC
 			At time.Time `json:"at"`
 
-			// Is `has it`: the agent serves the revision; `applied`: a program said so
+			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 			Is     GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs `json:"is"`
 			Reason *string                                              `json:"reason,omitempty"`
 		} `json:"steps"`
@@ -3604,11 +3800,107 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 // GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor defines model for GetGroupsNameRevisionsRevisionCourseAnswer.Phases.WaitsFor.
 type GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor string
 
-// GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs `has it`: the agent serves the revision; `applied`: a program said so
+// GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 type GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs string
 
-// GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs `has it`: the agent serves the revision; `applied`: a program said so
+// GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 type GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs string
+
+// GetGroupsNameRevisionsRevisionTimelineAnswer defines model for GetGroupsNameRevisionsRevisionTimelineAnswer.
+type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
+	Checks []struct {
+		// At ISO 8601, UTC
+		At       time.Time `json:"at"`
+		Findings []string  `json:"findings"`
+		Seq      int64     `json:"seq"`
+		Verdict  string    `json:"verdict"`
+	} `json:"checks"`
+	Decisions []struct {
+		Action string `json:"action"`
+
+		// At ISO 8601, UTC
+		At time.Time `json:"at"`
+
+		// By a caller, or `policy/NAME`
+		By     *string `json:"by,omitempty"`
+		Detail *string `json:"detail,omitempty"`
+		Seq    int64   `json:"seq"`
+	} `json:"decisions"`
+
+	// EndedAt ISO 8601, UTC
+	EndedAt *time.Time `json:"endedAt,omitempty"`
+	Group   string     `json:"group"`
+
+	// IsPartial true if central is still reading the journal. Repeat the request for the rest
+	IsPartial *bool  `json:"isPartial,omitempty"`
+	IsUndone  *bool  `json:"isUndone,omitempty"`
+	LeftOut   *int64 `json:"leftOut,omitempty"`
+	Phases    []struct {
+		// At ISO 8601, UTC
+		At    time.Time `json:"at"`
+		Seq   int64     `json:"seq"`
+		State string    `json:"state"`
+
+		// Until ISO 8601, UTC
+		Until    *time.Time                                                  `json:"until,omitempty"`
+		WaitsFor *GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
+	} `json:"phases"`
+	Revision int64 `json:"revision"`
+
+	// Unknown why the timeline is missing or incomplete
+	Unknown *string `json:"unknown,omitempty"`
+
+	// UpTo ISO 8601, UTC
+	UpTo  *time.Time `json:"upTo,omitempty"`
+	Waves []struct {
+		Counts []struct {
+			// At ISO 8601, UTC
+			At    time.Time        `json:"at"`
+			Nodes map[string]int64 `json:"nodes"`
+		} `json:"counts"`
+
+		// Nodes the number of nodes that this wave adds
+		Nodes int64 `json:"nodes"`
+
+		// OfferedAt omitted until the wave starts
+		OfferedAt *time.Time `json:"offeredAt,omitempty"`
+		Target    string     `json:"target"`
+		Troubled  int64      `json:"troubled"`
+
+		// Ways the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first
+		Ways []struct {
+			Node  string `json:"node"`
+			Steps []struct {
+				// At ISO 8601, UTC
+				At time.Time `json:"at"`
+
+				// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+				Is     GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs `json:"is"`
+				Reason *string                                                      `json:"reason,omitempty"`
+			} `json:"steps"`
+		} `json:"ways"`
+	} `json:"waves"`
+	Way *struct {
+		Node  string `json:"node"`
+		Steps []struct {
+			// At ISO 8601, UTC
+			At time.Time `json:"at"`
+
+			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+			Is     GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs `json:"is"`
+			Reason *string                                                `json:"reason,omitempty"`
+		} `json:"steps"`
+	} `json:"way,omitempty"`
+}
+
+// GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor defines model for GetGroupsNameRevisionsRevisionTimelineAnswer.Phases.WaitsFor.
+type GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor string
+
+// GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+type GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs string
+
+// GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+type GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs string
 
 // GetGroupsNameUndoAnswer defines model for GetGroupsNameUndoAnswer.
 type GetGroupsNameUndoAnswer struct {
@@ -3630,7 +3922,7 @@ type GetMomentAnswer struct {
 	At  time.Time `json:"at"`
 	Seq int64     `json:"seq"`
 
-	// Until of the next record
+	// Until the time of the next record
 	Until *time.Time `json:"until,omitempty"`
 }
 
@@ -3645,7 +3937,7 @@ type GetNeedsAnswer struct {
 			Held      []struct {
 				Head int64 `json:"head"`
 
-				// Job the job that may still bring the head
+				// Job the job that may still roll out the head version
 				Job    *string `json:"job,omitempty"`
 				Path   string  `json:"path"`
 				Pinned *int64  `json:"pinned"`
@@ -3653,19 +3945,19 @@ type GetNeedsAnswer struct {
 			Job     *string `json:"job,omitempty"`
 			Message *string `json:"message,omitempty"`
 
-			// Name a name, a path, an id; of an alert its subject
+			// Name a name, path or ID, or the subject of an alert
 			Name     string                          `json:"name"`
 			Nodes    []string                        `json:"nodes,omitempty"`
 			Reason   string                          `json:"reason"`
 			Revision *int64                          `json:"revision,omitempty"`
 			Verbs    []GetNeedsAnswerItemsCasesVerbs `json:"verbs,omitempty"`
 
-			// Waits of a rollout that nodes refuse: what it waits for
+			// Waits what the rollout is waiting for, if nodes rejected it
 			Waits *string `json:"waits,omitempty"`
 		} `json:"cases"`
 		Count int64 `json:"count"`
 
-		// IsRemainder all further cases of its kind, whatever their causes
+		// IsRemainder true if the item combines all remaining cases of its kind, regardless of cause
 		IsRemainder *bool                   `json:"isRemainder,omitempty"`
 		Kind        GetNeedsAnswerItemsKind `json:"kind"`
 	} `json:"items"`
@@ -3685,18 +3977,28 @@ type GetNodeMapAnswer struct {
 	Counts  map[string]int64 `json:"counts"`
 	LeftOut *int64           `json:"leftOut,omitempty"`
 	Parts   []struct {
+		// Standings Use `statuses`.
+		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 		Standings []struct {
-			// Is `has it`: the agent serves the revision; `applied`: a program said so
+			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 			Is    GetNodeMapAnswerPartsStandingsIs `json:"is"`
 			Nodes []string                         `json:"nodes"`
 		} `json:"standings"`
+		Statuses []struct {
+			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+			Is    GetNodeMapAnswerPartsStatusesIs `json:"is"`
+			Nodes []string                        `json:"nodes"`
+		} `json:"statuses,omitempty"`
 		Title string `json:"title"`
 	} `json:"parts"`
 	Revision *int64 `json:"revision,omitempty"`
 }
 
-// GetNodeMapAnswerPartsStandingsIs `has it`: the agent serves the revision; `applied`: a program said so
+// GetNodeMapAnswerPartsStandingsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 type GetNodeMapAnswerPartsStandingsIs string
+
+// GetNodeMapAnswerPartsStatusesIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
+type GetNodeMapAnswerPartsStatusesIs string
 
 // GetOverviewAnswer defines model for GetOverviewAnswer.
 type GetOverviewAnswer struct {
@@ -3730,20 +4032,20 @@ type GetOverviewAnswerNodesAwayLiveness string
 type GetRecordsAnswer struct {
 	First int64 `json:"first"`
 	Items []struct {
-		// Action what was done, as the audit has it
+		// Action the action, as recorded in the audit log
 		Action *string `json:"action,omitempty"`
 
 		// At ISO 8601, UTC
 		At time.Time `json:"at"`
 
-		// By who did it, as `key/ana`
+		// By the caller, such as `key/ana`
 		By     *string `json:"by,omitempty"`
 		Events []struct {
 			Address string `json:"address"`
 			Type    string `json:"type"`
 		} `json:"events"`
 
-		// More further events of the record
+		// More the number of additional events in the record
 		More *int64 `json:"more,omitempty"`
 		Seq  int64  `json:"seq"`
 	} `json:"items"`
@@ -3777,21 +4079,21 @@ type GetRecordsSeqAnswer struct {
 
 // GetSealAnswer defines model for GetSealAnswer.
 type GetSealAnswer struct {
-	// Behind ConfigSets and Namespaces that a renewal would seal anew
+	// Behind the number of ConfigSets and Namespaces that a renewal would re-encrypt
 	Behind int64 `json:"behind"`
 	Keys   []struct {
 		// CreatedAt ISO 8601, UTC
 		CreatedAt time.Time `json:"createdAt"`
 		ID        string    `json:"id"`
 
-		// IsNewest new values are sealed with it
+		// IsNewest true if central seals new values with this key
 		IsNewest bool `json:"isNewest"`
 
-		// Values values in use that it sealed
+		// Values the number of values in use that are sealed with this key
 		Values int64 `json:"values"`
 	} `json:"keys"`
 
-	// Lost values in use that no key here opens
+	// Lost the number of values in use that no available key can decrypt
 	Lost int64 `json:"lost"`
 }
 
@@ -3803,7 +4105,7 @@ type GetSearchAnswer struct {
 		Kind   GetSearchAnswerItemsKind `json:"kind"`
 		Name   string                   `json:"name"`
 
-		// Path of a key: its ConfigSet
+		// Path the ConfigSet that contains the key
 		Path  *string `json:"path,omitempty"`
 		State *string `json:"state,omitempty"`
 	} `json:"items"`
@@ -3815,19 +4117,19 @@ type GetSearchAnswerItemsKind string
 
 // GetSessionAnswer defines model for GetSessionAnswer.
 type GetSessionAnswer struct {
-	// Csrf what `X-Konor-CSRF` says in each write of this session
+	// Csrf the value to send in `X-Konor-CSRF` with every write in this session
 	Csrf        string `json:"csrf"`
 	Environment *struct {
-		// Colour a colour as CSS has it
+		// Colour a CSS color
 		Colour *string `json:"colour,omitempty"`
 		Label  string  `json:"label"`
 	} `json:"environment,omitempty"`
 
-	// Name of the API key, or of the person
+	// Name the name of the API key or user
 	Name string               `json:"name"`
 	Role GetSessionAnswerRole `json:"role"`
 
-	// Warning what they should know of their rights, or of this central
+	// Warning a warning about the caller's permissions or about this central
 	Warning *string `json:"warning,omitempty"`
 }
 
@@ -3837,13 +4139,13 @@ type GetSessionAnswerRole string
 // GetSignInAnswer defines model for GetSignInAnswer.
 type GetSignInAnswer struct {
 	Provider *struct {
-		// Name its host
+		// Name the host name of the provider
 		Name     string `json:"name"`
 		Terminal *struct {
-			// ClientID of the public client that `konor login` signs in as
+			// ClientID the ID of the public OIDC client that `konor login` uses
 			ClientID string `json:"clientId"`
 
-			// ClientSecret of that client, where the provider requires one; it is not confidential
+			// ClientSecret the secret of that client, if the provider requires one. It is not confidential
 			ClientSecret *string  `json:"clientSecret,omitempty"`
 			Issuer       string   `json:"issuer"`
 			Scopes       []string `json:"scopes"`
@@ -3853,7 +4155,7 @@ type GetSignInAnswer struct {
 
 // GetWhoamiAnswer defines model for GetWhoamiAnswer.
 type GetWhoamiAnswer struct {
-	// Elsewhere the role that a key like theirs has at paths in no Namespace, or none
+	// Elsewhere the caller's role at paths outside any Namespace, or none
 	Elsewhere string `json:"elsewhere"`
 	Kind      string `json:"kind"`
 	Name      string `json:"name"`
@@ -3862,20 +4164,20 @@ type GetWhoamiAnswer struct {
 		Role string `json:"role"`
 	} `json:"roles"`
 
-	// StrictAccess paths in no Namespace are for operators only
+	// StrictAccess true if only operators may access paths outside any Namespace
 	StrictAccess *bool    `json:"strictAccess,omitempty"`
 	Teams        []string `json:"teams"`
 
-	// Unless why they may not change what `about` names
+	// Unless why the caller may not change the resource in `about`
 	Unless *string `json:"unless,omitempty"`
 
-	// Warning what they should know of their rights
+	// Warning a warning about the caller's permissions
 	Warning *string `json:"warning,omitempty"`
 }
 
 // Gossip defines model for Gossip.
 type Gossip struct {
-	// Address IP:PORT of central
+	// Address central's gossip address, as IP:PORT
 	Address string `json:"address"`
 	Counts  struct {
 		Alive   int64 `json:"alive"`
@@ -3891,7 +4193,7 @@ type Gossip struct {
 		Owed       bool            `json:"owed"`
 		Phase      GossipKeysPhase `json:"phase"`
 
-		// Primary the id of a key
+		// Primary the ID of the primary key
 		Primary string `json:"primary"`
 
 		// Since ISO 8601, UTC
@@ -3901,7 +4203,7 @@ type Gossip struct {
 	} `json:"keys"`
 	LocalHealth int64 `json:"localHealth"`
 
-	// Member the id of central as a member
+	// Member central's gossip member ID
 	Member  string `json:"member"`
 	Members []struct {
 		Address     string              `json:"address"`
@@ -3925,31 +4227,31 @@ type GossipPreset string
 
 // Group defines model for Group.
 type Group struct {
-	// AbsentAfter how long a node may be offline before the group does without it
+	// AbsentAfter how long a node can be offline before rollouts stop waiting for it
 	AbsentAfter *string   `json:"absentAfter,omitempty"`
 	Candidate   *Revision `json:"candidate,omitempty"`
 	Committed   *Revision `json:"committed"`
 	Counts      struct {
 		Absent *int64 `json:"absent,omitempty"`
 
-		// Applied nodes where at least one program said that it applied it
+		// Applied the number of nodes where at least one process acknowledged the committed revision
 		Applied int64 `json:"applied"`
 
-		// Has nodes whose agent serves what is committed
+		// Has the number of nodes that the committed revision was delivered to
 		Has   int64 `json:"has"`
 		Live  int64 `json:"live"`
 		Nodes int64 `json:"nodes"`
 
-		// Programs nodes where a program is known that reads the group
+		// Programs the number of nodes with a known process that reads the group
 		Programs int64 `json:"programs"`
 	} `json:"counts"`
 
-	// Frozen since when a freeze holds up what rolls out or waits here, as a sentence
+	// Frozen a sentence that describes since when a freeze has blocked this group's rollouts
 	Frozen *string `json:"frozen,omitempty"`
 	Held   []struct {
 		Head int64 `json:"head"`
 
-		// Job the job that may still bring the head
+		// Job the job that may still roll out the head version
 		Job    *string `json:"job,omitempty"`
 		Path   string  `json:"path"`
 		Pinned *int64  `json:"pinned"`
@@ -3957,23 +4259,34 @@ type Group struct {
 	Labels map[string]string `json:"labels"`
 	Name   string            `json:"name"`
 
-	// Namespace the Namespace that owns it
+	// Namespace the Namespace that owns the resource
 	Namespace *string   `json:"namespace,omitempty"`
 	Policy    string    `json:"policy"`
 	Previous  *Revision `json:"previous,omitempty"`
 	Processes []string  `json:"processes,omitempty"`
 	Reason    *string   `json:"reason,omitempty"`
-	Rollout   *Rollout  `json:"rollout,omitempty"`
-	Selector  *struct {
+
+	// RolledBack the latest change of the group, if it was rolled back or failed
+	RolledBack *struct {
+		Job string `json:"job"`
+
+		// Outcome rolled-back, aborted or failed
+		Outcome  string  `json:"outcome"`
+		Reason   *string `json:"reason,omitempty"`
+		Revision *int64  `json:"revision,omitempty"`
+	} `json:"rolledBack,omitempty"`
+	Rollout  *Rollout `json:"rollout,omitempty"`
+	Selector *struct {
 		Labels map[string]string `json:"labels"`
 
-		// Namespace whose machines; left out for those of the cluster itself
+		// Namespace the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace
 		Namespace *string `json:"namespace,omitempty"`
 	} `json:"selector,omitempty"`
 	Sets  []string   `json:"sets"`
 	State GroupState `json:"state"`
 
-	// WentBack the newest change for the group, when it did not stay
+	// WentBack Use `rolledBack`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	WentBack *struct {
 		Job string `json:"job"`
 
@@ -3989,18 +4302,18 @@ type GroupState string
 
 // GroupNode defines model for GroupNode.
 type GroupNode struct {
-	// Absent gone, and not counted until it returns
+	// Absent true if the node is absent. Rollouts do not wait for it until it returns
 	Absent     *bool  `json:"absent,omitempty"`
 	Activation int64  `json:"activation"`
 	Active     *int64 `json:"active"`
 
-	// Control keeps what it has, so that others are compared with it
+	// Control true for a control node, which stays on its current revision for comparison with the canary nodes
 	Control *bool `json:"control,omitempty"`
 
 	// Digest SHA-256
 	Digest *string `json:"digest"`
 
-	// Draining counted no more; it goes on with what it has
+	// Draining true if the node is drained. It stays on its current revision, and rollouts skip it
 	Draining *bool `json:"draining,omitempty"`
 	Fallback *struct {
 		From   int64  `json:"from"`
@@ -4009,21 +4322,25 @@ type GroupNode struct {
 	Liveness GroupNodeLiveness `json:"liveness"`
 	Node     string            `json:"node"`
 
-	// Offered false while a rollout has not reached it
+	// Offered false until the rollout reaches the node
 	Offered   *bool `json:"offered,omitempty"`
 	Processes []struct {
-		// Baking true while it has not yet run the candidate for a whole bake
+		// Baking true until the process has run the candidate for the full bake time
 		Baking *bool `json:"baking,omitempty"`
 
-		// Instance empty for a program that is expected and does not run
+		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
-		Process  string `json:"process"`
 
-		// Restarts how often it restarted on the candidate
+		// Message why the process rejected the revision, or its last output before it exited
+		Message *string `json:"message,omitempty"`
+		Process string  `json:"process"`
+
+		// Restarts how many times the process restarted on the candidate
 		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
 
-		// Said why it refused, or what it wrote before it ended
+		// Said Use `message`.
+		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 		Said *string `json:"said,omitempty"`
 
 		// Since ISO 8601, UTC
@@ -4042,7 +4359,7 @@ type GroupNode struct {
 	Staged *int64    `json:"staged"`
 	Stale  bool      `json:"stale"`
 
-	// Via how the node came to the group
+	// Via how the node joined the group
 	Via *GroupNodeVia `json:"via,omitempty"`
 }
 
@@ -4055,14 +4372,14 @@ type GroupNodeProcessesState string
 // GroupNodePrograms defines model for GroupNode.Programs.
 type GroupNodePrograms string
 
-// GroupNodeVia how the node came to the group
+// GroupNodeVia how the node joined the group
 type GroupNodeVia string
 
 // GroupNodePage defines model for GroupNodePage.
 type GroupNodePage struct {
 	Items []GroupNode `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -4070,7 +4387,7 @@ type GroupNodePage struct {
 type GroupPage struct {
 	Items []Group `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -4106,7 +4423,7 @@ type History struct {
 	Job    string `json:"job"`
 	Keys   int64  `json:"keys"`
 
-	// Message why it was asked for, while its job is known
+	// Message the change message, available while the job is retained
 	Message *string `json:"message,omitempty"`
 	Outcome *struct {
 		Groups []json.RawMessage `json:"groups"`
@@ -4122,7 +4439,7 @@ type History struct {
 type HistoryPage struct {
 	Items []History `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -4139,7 +4456,7 @@ type Job struct {
 		Job string `json:"job"`
 	} `json:"blockedBy,omitempty"`
 
-	// By who asked: `key/ID` or `system`
+	// By the caller: `key/ID` or `system`
 	By string `json:"by"`
 
 	// CreatedAt ISO 8601, UTC
@@ -4149,7 +4466,7 @@ type Job struct {
 		Path    string                `json:"path"`
 		Reason  *string               `json:"reason,omitempty"`
 
-		// Rollout the job that rolls its outputs out
+		// Rollout the job that rolls out the deployment's outputs
 		Rollout *string `json:"rollout,omitempty"`
 	} `json:"deployments,omitempty"`
 
@@ -4161,7 +4478,7 @@ type Job struct {
 		Reason   *string          `json:"reason,omitempty"`
 		Revision *int64           `json:"revision"`
 
-		// Undone the revision that went back, where `revision` is the one that came in its place
+		// Undone the revision that was rolled back. `revision` is then its replacement
 		Undone *int64 `json:"undone,omitempty"`
 	} `json:"groups"`
 	ID string `json:"id"`
@@ -4170,10 +4487,10 @@ type Job struct {
 	Index string `json:"index"`
 	Kind  string `json:"kind"`
 
-	// Message why it was asked for
+	// Message the change message
 	Message *string `json:"message,omitempty"`
 
-	// NeedsPerson it goes on only when somebody resumes or promotes it, or thaws the cluster
+	// NeedsPerson true if the job continues only after a resume, a promote or a thaw
 	NeedsPerson *bool `json:"needsPerson,omitempty"`
 	Plan        struct {
 		// Digest SHA-256
@@ -4198,7 +4515,10 @@ type Job struct {
 	Reason *string  `json:"reason,omitempty"`
 	State  JobState `json:"state"`
 
-	// SupersededBy a job
+	// Summary What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.
+	Summary *string `json:"summary,omitempty"`
+
+	// SupersededBy the ID of the job that replaced this one
 	SupersededBy *string `json:"supersededBy,omitempty"`
 
 	// TraceID W3C trace id
@@ -4238,7 +4558,7 @@ type JobLogPartsStep string
 type JobPage struct {
 	Items []Job `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -4262,11 +4582,11 @@ type Key struct {
 	Value   json.RawMessage `json:"value"`
 	Version int64           `json:"version"`
 
-	// Warning why somebody should change it
+	// Warning a warning that explains why this value should be changed
 	Warning *string `json:"warning,omitempty"`
 }
 
-// Manifest One document, as docs/reference/manifest.schema.json has it
+// Manifest One manifest document, as defined in docs/reference/manifest.schema.json
 type Manifest struct {
 	APIVersion any            `json:"apiVersion"`
 	Kind       string         `json:"kind"`
@@ -4279,10 +4599,10 @@ type ManifestSources struct {
 	Sources []struct {
 		File string `json:"file"`
 
-		// Modes offer → path beside the manifest → mode
+		// Modes file modes, by offer name and path relative to the manifest
 		Modes map[string]map[string]string `json:"modes,omitempty"`
 
-		// Offers offer → path beside the manifest → base64
+		// Offers base64 file contents, by offer name and path relative to the manifest
 		Offers map[string]map[string]string `json:"offers,omitempty"`
 		Text   string                       `json:"text"`
 	} `json:"sources"`
@@ -4299,15 +4619,15 @@ type Namespace struct {
 		As     *NamespaceNotifyAs      `json:"as,omitempty"`
 		Events []NamespaceNotifyEvents `json:"events,omitempty"`
 
-		// URL https, or http on the machine of central
+		// URL an https URL, or an http URL on central's own host
 		URL string `json:"url"`
 	} `json:"notify,omitempty"`
 
-	// Owner whom to ask
+	// Owner the contact for access requests and questions
 	Owner *string `json:"owner,omitempty"`
 	Path  string  `json:"path"`
 
-	// Quota how many may be below it: `deployments` of all offers, or of one by its name
+	// Quota the maximum number of deployments in the Namespace: `deployments` for the total, or an offer name for that offer
 	Quota map[string]int64 `json:"quota,omitempty"`
 	Roles *struct {
 		Admin     []string `json:"admin,omitempty"`
@@ -4319,7 +4639,7 @@ type Namespace struct {
 	Rules    []string           `json:"rules,omitempty"`
 	Schema   *Namespace_Schema  `json:"schema,omitempty"`
 	Source   *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
@@ -4339,7 +4659,7 @@ type NamespaceNotifyEvents string
 // NamespaceRollback defines model for Namespace.Rollback.
 type NamespaceRollback string
 
-// NamespaceSchema0 A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`.
+// NamespaceSchema0 A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 type NamespaceSchema0 = string
 
 // NamespaceSchema1 defines model for Namespace.Schema.1.
@@ -4354,21 +4674,21 @@ type Namespace_Schema struct {
 type NamespacePage struct {
 	Items []Namespace `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Node defines model for Node.
 type Node struct {
-	// Bound those of `labels` that tokens bound: groups select by them
+	// Bound the token labels among `labels`. Group selectors match only these
 	Bound *struct {
 		Labels map[string]string `json:"labels"`
 
-		// Namespace whose machines; left out for those of the cluster itself
+		// Namespace the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace
 		Namespace *string `json:"namespace,omitempty"`
 	} `json:"bound,omitempty"`
 
-	// Ephemeral it is forgotten when it ends
+	// Ephemeral true if central removes the node after it stops
 	Ephemeral *bool `json:"ephemeral,omitempty"`
 	Groups    []struct {
 		Active *int64 `json:"active"`
@@ -4379,7 +4699,7 @@ type Node struct {
 		Staged *int64  `json:"staged"`
 		Stale  bool    `json:"stale"`
 
-		// Via how the node came to the group
+		// Via how the node joined the group
 		Via *NodeGroupsVia `json:"via,omitempty"`
 	} `json:"groups"`
 	ID        string            `json:"id"`
@@ -4389,19 +4709,23 @@ type Node struct {
 	Name      string            `json:"name"`
 	Platform  map[string]string `json:"platform"`
 	Processes []struct {
-		// Baking true while it has not yet run the candidate for a whole bake
+		// Baking true until the process has run the candidate for the full bake time
 		Baking *bool  `json:"baking,omitempty"`
 		Group  string `json:"group"`
 
-		// Instance empty for a program that is expected and does not run
+		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
-		Process  string `json:"process"`
 
-		// Restarts how often it restarted on the candidate
+		// Message why the process rejected the revision, or its last output before it exited
+		Message *string `json:"message,omitempty"`
+		Process string  `json:"process"`
+
+		// Restarts how many times the process restarted on the candidate
 		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
 
-		// Said why it refused, or what it wrote before it ended
+		// Said Use `message`.
+		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 		Said *string `json:"said,omitempty"`
 
 		// Since ISO 8601, UTC
@@ -4409,20 +4733,20 @@ type Node struct {
 		State NodeProcessesState `json:"state"`
 	} `json:"processes"`
 
-	// RefusedName the `--name` of its agent, where that is another than the node joined with
+	// RefusedName the agent's `--name`, if it differs from the name that the node joined with
 	RefusedName *string `json:"refusedName,omitempty"`
 
 	// Since ISO 8601, UTC
 	Since time.Time `json:"since"`
 
-	// Version of its agent
+	// Version the agent version
 	Version *string `json:"version,omitempty"`
 
-	// VersionSkew to the version of this central, if it is another; builds of one release only differ
+	// VersionSkew how the agent version compares to central's, omitted if equal. Two builds of one release are `differs`
 	VersionSkew *NodeVersionSkew `json:"versionSkew,omitempty"`
 }
 
-// NodeGroupsVia how the node came to the group
+// NodeGroupsVia how the node joined the group
 type NodeGroupsVia string
 
 // NodeLifecycle defines model for Node.Lifecycle.
@@ -4434,7 +4758,7 @@ type NodeLiveness string
 // NodeProcessesState defines model for Node.Processes.State.
 type NodeProcessesState string
 
-// NodeVersionSkew to the version of this central, if it is another; builds of one release only differ
+// NodeVersionSkew how the agent version compares to central's, omitted if equal. Two builds of one release are `differs`
 type NodeVersionSkew string
 
 // NodeHealth defines model for NodeHealth.
@@ -4443,13 +4767,16 @@ type NodeHealth struct {
 	CentralRoundTripMs *float64 `json:"centralRoundTripMs,omitempty"`
 	CPUShare           *float64 `json:"cpuShare,omitempty"`
 
-	// HeardAt ISO 8601, UTC
+	// HeardAt Use `lastSeenAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	HeardAt *time.Time `json:"heardAt,omitempty"`
 
-	// HeardByGossipAt ISO 8601, UTC
+	// HeardByGossipAt Use `lastSeenByGossipAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	HeardByGossipAt *time.Time `json:"heardByGossipAt,omitempty"`
 
-	// HeardByLinkAt ISO 8601, UTC
+	// HeardByLinkAt Use `lastSeenByLinkAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	HeardByLinkAt *time.Time `json:"heardByLinkAt,omitempty"`
 	History       struct {
 		Buckets []struct {
@@ -4496,6 +4823,15 @@ type NodeHealth struct {
 		// To ISO 8601, UTC
 		To time.Time `json:"to"`
 	} `json:"history"`
+
+	// LastSeenAt ISO 8601, UTC
+	LastSeenAt *time.Time `json:"lastSeenAt,omitempty"`
+
+	// LastSeenByGossipAt ISO 8601, UTC
+	LastSeenByGossipAt *time.Time `json:"lastSeenByGossipAt,omitempty"`
+
+	// LastSeenByLinkAt ISO 8601, UTC
+	LastSeenByLinkAt *time.Time         `json:"lastSeenByLinkAt,omitempty"`
 	Liveness         NodeHealthLiveness `json:"liveness"`
 	Load1            *float64           `json:"load1,omitempty"`
 	LoopLagMaxMs     *float64           `json:"loopLagMaxMs,omitempty"`
@@ -4512,15 +4848,15 @@ type NodeHealth struct {
 	Processes *int64   `json:"processes,omitempty"`
 	Reasons   []string `json:"reasons"`
 
-	// RoundTripMs median to its peers, as the node measured it
+	// RoundTripMs the median round-trip time to peers, measured by the node
 	RoundTripMs *float64 `json:"roundTripMs,omitempty"`
 	RssBytes    *float64 `json:"rssBytes,omitempty"`
 
-	// State healthy needs proof
+	// State a node is `healthy` only if recent measurements confirm it
 	State    NodeHealthState `json:"state"`
 	UptimeMs *float64        `json:"uptimeMs,omitempty"`
 
-	// Version of the agent
+	// Version the agent version
 	Version string `json:"version"`
 }
 
@@ -4533,105 +4869,109 @@ type NodeHealthLiveness string
 // NodeHealthPlatformKind defines model for NodeHealth.Platform.Kind.
 type NodeHealthPlatformKind string
 
-// NodeHealthState healthy needs proof
+// NodeHealthState a node is `healthy` only if recent measurements confirm it
 type NodeHealthState string
 
 // NodePage defines model for NodePage.
 type NodePage struct {
 	Items []Node `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Offer defines model for Offer.
 type Offer struct {
-	// About what it is, and where questions go
+	// About a description of the offer, including where to get help
 	About *string `json:"about,omitempty"`
 	By    string  `json:"by"`
 
-	// Engines the first that fits
+	// DriftCheckInterval the interval between drift checks, such as 6h, or never (default: 1d)
+	DriftCheckInterval *string `json:"driftCheckInterval,omitempty"`
+
+	// Engines the engine options, in order. A deployment uses the first one that matches
 	Engines []struct {
-		// Ansible a folder beside this file, or an absolute one on the runner
+		// Ansible a directory relative to this manifest, or an absolute path on the runner
 		Ansible *string `json:"ansible,omitempty"`
 
-		// Binary default: tofu if it is installed
+		// Binary the binary to run (default: tofu if it is installed)
 		Binary *OfferEnginesBinary `json:"binary,omitempty"`
 
-		// Crossplane a folder beside this file, or an absolute one on the runner
+		// Crossplane a directory relative to this manifest, or an absolute path on the runner
 		Crossplane *string `json:"crossplane,omitempty"`
 		Deliver    *struct {
-			// Argocd whether an Application of Argo CD is made and followed
+			// Argocd whether to create and monitor an Argo CD Application
 			Argocd *Offer_Engines_Deliver_Argocd `json:"argocd,omitempty"`
 
-			// Git a Source that is a Git repository
+			// Git the name of the Source for the target Git repository
 			Git string `json:"git"`
 
-			// Path a folder such as staging/{name}, with no part that begins with a dot
+			// Path a directory such as staging/{name}, where no component starts with a dot
 			Path string `json:"path"`
 		} `json:"deliver,omitempty"`
 
-		// Helm a folder beside this file, or an absolute one on the runner
+		// Helm a directory relative to this manifest, or an absolute path on the runner
 		Helm *string `json:"helm,omitempty"`
 
-		// Include more folders or files to pack with the module
+		// Include additional directories or files to package with the module
 		Include []string `json:"include,omitempty"`
 
-		// Kubernetes a folder beside this file, or an absolute one on the runner
+		// Kubernetes a directory relative to this manifest, or an absolute path on the runner
 		Kubernetes *string `json:"kubernetes,omitempty"`
 
-		// Namespace a namespace of Kubernetes, such as shop-staging
+		// Namespace a Kubernetes namespace, such as shop-staging
 		Namespace *string           `json:"namespace,omitempty"`
 		Outputs   map[string]string `json:"outputs,omitempty"`
 
-		// Pulumi a folder beside this file, or an absolute one on the runner
+		// Pulumi a directory relative to this manifest, or an absolute path on the runner
 		Pulumi *string  `json:"pulumi,omitempty"`
 		Ready  []string `json:"ready,omitempty"`
 
-		// Runners the group whose agents may run it
+		// Runners the group whose agents may run the engine
 		Runners *string `json:"runners,omitempty"`
 
-		// Script a folder beside this file, or an absolute one on the runner
+		// Script a directory relative to this manifest, or an absolute path on the runner
 		Script *string `json:"script,omitempty"`
 
-		// Terraform a folder beside this file, or an absolute one on the runner
+		// Terraform a directory relative to this manifest, or an absolute path on the runner
 		Terraform *string `json:"terraform,omitempty"`
 
-		// Timeout a time that an apply may wait, such as 10m
+		// Timeout a timeout for one apply, such as 10m
 		Timeout *string `json:"timeout,omitempty"`
 
-		// Values fixed values for the engine; they are not in the form
+		// Values fixed input values for the engine that are not part of the form
 		Values map[string]any `json:"values,omitempty"`
 
-		// Where labels that the deployment or its namespaces must have
+		// Where the labels that the deployment or its Namespaces must have for this engine to be selected
 		Where map[string]string `json:"where,omitempty"`
 	} `json:"engines"`
 
-	// Files files by their paths, in place of those beside this file
+	// Files file contents by path, used instead of the files next to this manifest
 	Files map[string]string `json:"files,omitempty"`
 
-	// For teams whose catalog has it; default: everyone
+	// For the teams that see the offer in their catalog (default: everyone)
 	For []string `json:"for,omitempty"`
 
-	// Form a JSON Schema 2020-12 of what people may choose
+	// Form a JSON Schema 2020-12 for the input values of a deployment
 	Form   map[string]any    `json:"form,omitempty"`
 	Kind   string            `json:"kind"`
 	Labels map[string]string `json:"labels"`
 
-	// LookEvery how often its deployments are looked at for drift, such as 6h, or never; default: 1d
+	// LookEvery Use `driftCheckInterval`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	LookEvery *string `json:"lookEvery,omitempty"`
 
-	// Modes the modes of files, by their paths
+	// Modes file modes by path
 	Modes map[string]string `json:"modes,omitempty"`
 	Name  string            `json:"name"`
 
-	// Namespace the Namespace that owns it
+	// Namespace the Namespace that owns the resource
 	Namespace *string `json:"namespace,omitempty"`
 
-	// Owner the team that may change it
+	// Owner the team that may change the offer
 	Owner  *string `json:"owner,omitempty"`
 	Source *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
@@ -4640,13 +4980,13 @@ type Offer struct {
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time `json:"updatedAt"`
 	Upgrade   *struct {
-		// Policy a gradual Policy by which each new version reaches the deployments
+		// Policy the gradual Policy that rolls out each new version to the deployments
 		Policy string `json:"policy"`
 	} `json:"upgrade,omitempty"`
 	Version int64 `json:"version"`
 }
 
-// OfferEnginesBinary default: tofu if it is installed
+// OfferEnginesBinary the binary to run (default: tofu if it is installed)
 type OfferEnginesBinary string
 
 // OfferEnginesDeliverArgocd0 defines model for Offer.Engines.Deliver.Argocd.0.
@@ -4654,17 +4994,17 @@ type OfferEnginesDeliverArgocd0 = bool
 
 // OfferEnginesDeliverArgocd1 defines model for Offer.Engines.Deliver.Argocd.1.
 type OfferEnginesDeliverArgocd1 struct {
-	// Destination a cluster of Argo CD, by its name or as https://…
+	// Destination an Argo CD cluster name or https:// URL
 	Destination *string `json:"destination,omitempty"`
 
-	// Namespace a namespace for the Application, such as argocd
+	// Namespace the namespace of the Argo CD Application, such as argocd
 	Namespace *string `json:"namespace,omitempty"`
 
-	// Project a project of Argo CD, such as default
+	// Project an Argo CD project, such as default
 	Project *string `json:"project,omitempty"`
 }
 
-// Offer_Engines_Deliver_Argocd whether an Application of Argo CD is made and followed
+// Offer_Engines_Deliver_Argocd whether to create and monitor an Argo CD Application
 type Offer_Engines_Deliver_Argocd struct {
 	union json.RawMessage
 }
@@ -4673,7 +5013,7 @@ type Offer_Engines_Deliver_Argocd struct {
 type OfferPage struct {
 	Items []Offer `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -4681,11 +5021,11 @@ type OfferPage struct {
 type PatchConfigPathListBody struct {
 	Remove []string `json:"remove,omitempty"`
 
-	// Seal keys to seal, set here or there already; they stay sealed
+	// Seal new or existing keys to seal. They remain sealed in later changes
 	Seal []string                   `json:"seal,omitempty"`
 	Set  map[string]json.RawMessage `json:"set,omitempty"`
 
-	// Unseal keys of `set` to have in plain, though they were sealed
+	// Unseal sealed keys in `set` to store as plaintext
 	Unseal []string `json:"unseal,omitempty"`
 }
 
@@ -4700,13 +5040,13 @@ type Path struct {
 	} `json:"items"`
 	Labels map[string]string `json:"labels"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next  *string `json:"next"`
 	Path  string  `json:"path"`
 	Rules *struct {
 		Approvals int64 `json:"approvals"`
 
-		// Schema the path of the schema that it has to fit
+		// Schema the path of the schema that validates this ConfigSet
 		Schema *string `json:"schema,omitempty"`
 	} `json:"rules,omitempty"`
 	Running []struct {
@@ -4714,7 +5054,7 @@ type Path struct {
 		Version int64    `json:"version"`
 	} `json:"running,omitempty"`
 
-	// StartsFrom what an edit can start from, the newest first
+	// StartsFrom the versions that an edit can be based on, newest first
 	StartsFrom []struct {
 		Groups  []string `json:"groups"`
 		Version int64    `json:"version"`
@@ -4724,7 +5064,7 @@ type Path struct {
 	UpdatedAt time.Time `json:"updatedAt"`
 	Version   int64     `json:"version"`
 
-	// Warnings keys with why somebody should change their values
+	// Warnings warnings by key, for values that should be changed
 	Warnings map[string]string `json:"warnings,omitempty"`
 }
 
@@ -4751,13 +5091,13 @@ type PlatformShare struct {
 type PlatformSharePage struct {
 	Items []PlatformShare `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Policy defines model for Policy.
 type Policy struct {
-	// Bounded what its verification did not look at
+	// Bounded what the policy check did not cover
 	Bounded *string `json:"bounded,omitempty"`
 	BuiltIn bool    `json:"builtIn"`
 
@@ -4768,22 +5108,22 @@ type Policy struct {
 	Machine json.RawMessage `json:"machine"`
 	Name    string          `json:"name"`
 
-	// Namespace the Namespace that owns it
+	// Namespace the Namespace that owns the resource
 	Namespace *string `json:"namespace,omitempty"`
 
-	// Options of a built-in one: the JSON Schema of `with`
+	// Options the JSON Schema of `with`, for a built-in policy
 	Options map[string]json.RawMessage `json:"options,omitempty"`
 	Source  *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
 	} `json:"source,omitempty"`
 
-	// Summary what a built-in one does
+	// Summary a description of a built-in policy
 	Summary *string `json:"summary,omitempty"`
 
-	// Unverified why it may be used although it was refuted
+	// Unverified the reason for using the policy although it failed its check
 	Unverified *string                    `json:"unverified,omitempty"`
 	Uses       string                     `json:"uses"`
 	With       map[string]json.RawMessage `json:"with"`
@@ -4793,25 +5133,25 @@ type Policy struct {
 type PolicyPage struct {
 	Items []Policy `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // PolicyVerdict defines model for PolicyVerdict.
 type PolicyVerdict struct {
 	Policies []struct {
-		// Bounded what its verification did not look at
+		// Bounded what the policy check did not cover
 		Bounded  *string `json:"bounded,omitempty"`
 		Moments  int64   `json:"moments"`
 		Policy   string  `json:"policy"`
 		Promises []struct {
 			CounterExample []string `json:"counterExample,omitempty"`
 
-			// Means what is promised
+			// Means a description of the guarantee
 			Means *string `json:"means,omitempty"`
 			Name  string  `json:"name"`
 
-			// Scenes how things stand after each line of the story in which something happens
+			// Scenes the state after each step of the trace that changes something
 			Scenes []struct {
 				Nodes []struct {
 					Is   PolicyVerdictPoliciesPromisesScenesNodesIs `json:"is"`
@@ -4826,7 +5166,7 @@ type PolicyVerdict struct {
 			Passed  bool    `json:"passed"`
 			Problem *string `json:"problem,omitempty"`
 
-			// Scenes how things stand after each line of the story in which something happens
+			// Scenes the state after each step of the trace that changes something
 			Scenes []struct {
 				Nodes []struct {
 					Is   PolicyVerdictPoliciesScenariosScenesNodesIs `json:"is"`
@@ -4838,10 +5178,10 @@ type PolicyVerdict struct {
 		} `json:"scenarios,omitempty"`
 		Verdict  PolicyVerdictPoliciesVerdict `json:"verdict"`
 		Warnings []struct {
-			// Message what is likely not meant
+			// Message a likely mistake in the policy
 			Message string `json:"message"`
 
-			// Scenes how things stand after each line of the story in which something happens
+			// Scenes the state after each step of the trace that changes something
 			Scenes []struct {
 				Nodes []struct {
 					Is   PolicyVerdictPoliciesWarningsScenesNodesIs `json:"is"`
@@ -4855,11 +5195,11 @@ type PolicyVerdict struct {
 	Promises []struct {
 		CounterExample []string `json:"counterExample,omitempty"`
 
-		// Means what is promised
+		// Means a description of the guarantee
 		Means *string `json:"means,omitempty"`
 		Name  string  `json:"name"`
 
-		// Scenes how things stand after each line of the story in which something happens
+		// Scenes the state after each step of the trace that changes something
 		Scenes []struct {
 			Nodes []struct {
 				Is   PolicyVerdictPromisesScenesNodesIs `json:"is"`
@@ -4901,17 +5241,17 @@ type PostAdminRollbackBody struct {
 	// Namespace the path of the ConfigSet
 	Namespace string `json:"namespace"`
 
-	// Version the one before, unless given
+	// Version the version to restore (default: the previous one)
 	Version *int64 `json:"version,omitempty"`
 }
 
 // PostAlertsTestAnswer defines model for PostAlertsTestAnswer.
 type PostAlertsTestAnswer struct {
 	Items []struct {
-		// Answer what it answered, or why it did not
+		// Answer the receiver's response, or the reason for the failure
 		Answer string `json:"answer"`
 
-		// Receiver its name; of a webhook its id and host
+		// Receiver the receiver's name, or the ID and host of a webhook
 		Receiver string                        `json:"receiver"`
 		Taken    bool                          `json:"taken"`
 		Type     PostAlertsTestAnswerItemsType `json:"type"`
@@ -4930,76 +5270,76 @@ type PostApplyAnswer struct {
 
 // PostAppsNodeNameRollbackBody defines model for PostAppsNodeNameRollbackBody.
 type PostAppsNodeNameRollbackBody struct {
-	// To a commit; the release before unless said
+	// To the commit to roll back to (default: the previous release)
 	To *string `json:"to,omitempty"`
 }
 
 // PostCatalogNameRollbackBody defines model for PostCatalogNameRollbackBody.
 type PostCatalogNameRollbackBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutAbortBody defines model for PostCatalogNameRolloutAbortBody.
 type PostCatalogNameRolloutAbortBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutPauseBody defines model for PostCatalogNameRolloutPauseBody.
 type PostCatalogNameRolloutPauseBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutPromoteBody defines model for PostCatalogNameRolloutPromoteBody.
 type PostCatalogNameRolloutPromoteBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutResumeBody defines model for PostCatalogNameRolloutResumeBody.
 type PostCatalogNameRolloutResumeBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutRetryBody defines model for PostCatalogNameRolloutRetryBody.
 type PostCatalogNameRolloutRetryBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Policy default: that of the offer, or of the upgrade before
+	// Policy default: the policy of the offer, or of the previous upgrade
 	Policy *string `json:"policy,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCatalogNameRolloutStartBody defines model for PostCatalogNameRolloutStartBody.
 type PostCatalogNameRolloutStartBody struct {
-	// Number of the upgrade that was looked at: refused when it is another by now
+	// Number the expected upgrade number. Central rejects the request if the current number differs
 	Number *int64 `json:"number,omitempty"`
 
-	// Policy default: that of the offer, or of the upgrade before
+	// Policy default: the policy of the offer, or of the previous upgrade
 	Policy *string `json:"policy,omitempty"`
 
-	// Wave the wave that was looked at: refused when it is another by now
+	// Wave the expected wave. Central rejects the request if the current wave differs
 	Wave *int64 `json:"wave,omitempty"`
 }
 
@@ -5007,7 +5347,7 @@ type PostCatalogNameRolloutStartBody struct {
 type PostCentralsAnnounceAnswer struct {
 	Addresses []string `json:"addresses"`
 
-	// Linked nodes that are told within seconds
+	// Linked the number of connected nodes, which receive the announcement within seconds
 	Linked   int64    `json:"linked"`
 	Unlinked []string `json:"unlinked"`
 }
@@ -5021,14 +5361,14 @@ type PostCentralsAnnounceBody struct {
 type PostCentralsHandOverAnswer struct {
 	Epoch int64 `json:"epoch"`
 
-	// From the central that led
+	// From the previous leader
 	From   string `json:"from"`
 	Leader string `json:"leader"`
 }
 
 // PostCentralsHandOverBody defines model for PostCentralsHandOverBody.
 type PostCentralsHandOverBody struct {
-	// To the name of a central; any other one, unless given
+	// To the name of the new leader (default: any other central)
 	To *string `json:"to,omitempty"`
 }
 
@@ -5042,25 +5382,25 @@ type PostDeployBody struct {
 	ForceConflicts *bool             `json:"forceConflicts,omitempty"`
 	Labels         map[string]string `json:"labels,omitempty"`
 
-	// Path of the deployment
+	// Path the deployment path
 	Path string `json:"path"`
 
-	// Prefix stands before the name of each output
+	// Prefix a prefix for every output name
 	Prefix  *string  `json:"prefix,omitempty"`
 	Replace []string `json:"replace,omitempty"`
 	Share   []string `json:"share,omitempty"`
 
-	// State the state file in base64; at most 24 MiB
+	// State the base64-encoded state file, at most 24 MiB
 	State   *string                `json:"state,omitempty"`
 	Upgrade *PostDeployBodyUpgrade `json:"upgrade,omitempty"`
 
-	// Uses an offer of the catalog
+	// Uses the name of an offer in the catalog
 	Uses string `json:"uses"`
 
-	// Version pins this version of the offer
+	// Version the offer version to pin
 	Version *int64 `json:"version,omitempty"`
 
-	// With what is chosen; a value may be { "$output": "PATH#NAME" }
+	// With the input values. Reference another deployment's output with { "$output": "PATH#NAME" }
 	With map[string]json.RawMessage `json:"with,omitempty"`
 }
 
@@ -5084,25 +5424,25 @@ type PostDeployPreviewBody struct {
 	ForceConflicts *bool             `json:"forceConflicts,omitempty"`
 	Labels         map[string]string `json:"labels,omitempty"`
 
-	// Path of the deployment
+	// Path the deployment path
 	Path string `json:"path"`
 
-	// Prefix stands before the name of each output
+	// Prefix a prefix for every output name
 	Prefix  *string  `json:"prefix,omitempty"`
 	Replace []string `json:"replace,omitempty"`
 	Share   []string `json:"share,omitempty"`
 
-	// State the state file in base64; at most 24 MiB
+	// State the base64-encoded state file, at most 24 MiB
 	State   *string                       `json:"state,omitempty"`
 	Upgrade *PostDeployPreviewBodyUpgrade `json:"upgrade,omitempty"`
 
-	// Uses an offer of the catalog
+	// Uses the name of an offer in the catalog
 	Uses string `json:"uses"`
 
-	// Version pins this version of the offer
+	// Version the offer version to pin
 	Version *int64 `json:"version,omitempty"`
 
-	// With what is chosen; a value may be { "$output": "PATH#NAME" }
+	// With the input values. Reference another deployment's output with { "$output": "PATH#NAME" }
 	With map[string]json.RawMessage `json:"with,omitempty"`
 }
 
@@ -5117,7 +5457,7 @@ type PostDeploymentsPathRolloutAbortBody = map[string]any
 
 // PostDeploymentsPathRolloutPromoteBody defines model for PostDeploymentsPathRolloutPromoteBody.
 type PostDeploymentsPathRolloutPromoteBody struct {
-	// Plan the digest of the plan that was looked at, or its beginning
+	// Plan the digest of the reviewed plan, or a prefix of it
 	Plan *string `json:"plan,omitempty"`
 }
 
@@ -5126,7 +5466,7 @@ type PostDeploymentsPathRolloutRetryBody = map[string]any
 
 // PostDeploymentsPathStatePushBody defines model for PostDeploymentsPathStatePushBody.
 type PostDeploymentsPathStatePushBody struct {
-	// State the state file in base64; at most 24 MiB
+	// State the base64-encoded state file, at most 24 MiB
 	State string `json:"state"`
 }
 
@@ -5137,10 +5477,10 @@ type PostFreezeAnswer struct {
 
 // PostGitopsSyncBody defines model for PostGitopsSyncBody.
 type PostGitopsSyncBody struct {
-	// Deployment a path: it is delivered and synced anew, as by `rollout/retry`
+	// Deployment the path of a deployment to deliver and sync again, as with `rollout/retry`
 	Deployment *string `json:"deployment,omitempty"`
 
-	// Source is read now, as by `sources/{name}/sync`
+	// Source the source to poll now, as with `sources/{name}/sync`
 	Source *string `json:"source,omitempty"`
 }
 
@@ -5151,13 +5491,13 @@ type PostGroupsNameRollbackBody struct {
 
 // PostGroupsNameRolloutPromoteBody defines model for PostGroupsNameRolloutPromoteBody.
 type PostGroupsNameRolloutPromoteBody struct {
-	// Wave the wave to promote: 409 if the rollout is at another wave
+	// Wave the wave to promote. The response is 409 if the rollout is at another wave
 	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostGroupsNameTokensAnswer defines model for PostGroupsNameTokensAnswer.
 type PostGroupsNameTokensAnswer struct {
-	// Address where agents look for central, as the token has it
+	// Address the address of central that is embedded in the token
 	Address *string `json:"address,omitempty"`
 
 	// ExpiresAt ISO 8601, UTC
@@ -5169,16 +5509,16 @@ type PostGroupsNameTokensAnswer struct {
 
 // PostGroupsNameTokensBody defines model for PostGroupsNameTokensBody.
 type PostGroupsNameTokensBody struct {
-	// Ephemeral its nodes are forgotten when they end; `uses` counts those at a time
+	// Ephemeral creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes
 	Ephemeral *bool `json:"ephemeral,omitempty"`
 
 	// Expires Examples: 30m, 24h, 7d
 	Expires *string `json:"expires,omitempty"`
 
-	// Labels bound to each node that joins with it: groups select by them
+	// Labels token labels for each node that joins with this token. Group selectors match these labels
 	Labels map[string]string `json:"labels,omitempty"`
 
-	// Namespace whose machines those are; of the cluster itself unless given
+	// Namespace the Namespace that owns the nodes (default: none)
 	Namespace *string `json:"namespace,omitempty"`
 	Uses      *int64  `json:"uses,omitempty"`
 }
@@ -5206,7 +5546,7 @@ type PostKeysAnswer struct {
 	ID        string     `json:"id"`
 	Key       string     `json:"key"`
 
-	// Person whose it is: the same person as their other keys and their tokens
+	// Person the user who owns the key. All keys and tokens of a user count as the same identity
 	Person   *string  `json:"person,omitempty"`
 	ReadOnly bool     `json:"readOnly"`
 	Teams    []string `json:"teams"`
@@ -5218,7 +5558,7 @@ type PostKeysBody struct {
 	Expires *string `json:"expires,omitempty"`
 	Name    string  `json:"name"`
 
-	// Person whose it is: the same person as their other keys and their tokens
+	// Person the user who owns the key. All keys and tokens of a user count as the same identity
 	Person   *string  `json:"person,omitempty"`
 	ReadOnly *bool    `json:"readOnly,omitempty"`
 	Teams    []string `json:"teams,omitempty"`
@@ -5231,7 +5571,7 @@ type PostKeysRotationAnswer struct {
 	ID        string     `json:"id"`
 	Key       string     `json:"key"`
 
-	// Person whose it is: the same person as their other keys and their tokens
+	// Person the user who owns the key. All keys and tokens of a user count as the same identity
 	Person   *string  `json:"person,omitempty"`
 	ReadOnly bool     `json:"readOnly"`
 	Teams    []string `json:"teams"`
@@ -5239,7 +5579,7 @@ type PostKeysRotationAnswer struct {
 
 // PostNodesNameForgetBody defines model for PostNodesNameForgetBody.
 type PostNodesNameForgetBody struct {
-	// Group required when the process is absent from several groups
+	// Group required if the process is missing from several groups
 	Group *string `json:"group,omitempty"`
 
 	// Process the name of the process
@@ -5285,18 +5625,18 @@ type PostRehearsalsBodyStrikesKind string
 // PostRequestsBody defines model for PostRequestsBody.
 type PostRequestsBody struct {
 	Changes []struct {
-		// From the version that the change starts from, where groups run different ones
+		// From the base version for the change, if groups run different versions
 		From *int64 `json:"from,omitempty"`
 
-		// Path A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`.
+		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 		Path   string   `json:"path"`
 		Remove []string `json:"remove,omitempty"`
 
-		// Seal keys to seal, set here or there already; they stay sealed
+		// Seal new or existing keys to seal. They remain sealed in later changes
 		Seal []string                   `json:"seal,omitempty"`
 		Set  map[string]json.RawMessage `json:"set,omitempty"`
 
-		// Unseal keys of `set` to have in plain, though they were sealed
+		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`
 	} `json:"changes,omitempty"`
 	Documents *PostRequestsBody_Documents `json:"documents,omitempty"`
@@ -5317,35 +5657,35 @@ type PostRequestsBody_Documents struct {
 
 // PostRequestsIDApproveBody defines model for PostRequestsIdApproveBody.
 type PostRequestsIDApproveBody struct {
-	// Digest of the plan that was looked at
+	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
 }
 
 // PostRequestsIDPublishBody defines model for PostRequestsIdPublishBody.
 type PostRequestsIDPublishBody struct {
-	// BreakGlass why an admin does not wait for approvals
+	// BreakGlass an admin's reason for skipping approvals
 	BreakGlass *string `json:"breakGlass,omitempty"`
 	Reason     *string `json:"reason,omitempty"`
 }
 
 // PostRequestsIDRejectBody defines model for PostRequestsIdRejectBody.
 type PostRequestsIDRejectBody struct {
-	// Digest of the plan that was looked at
+	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
 }
 
 // PostRequestsIDSubmitBody defines model for PostRequestsIdSubmitBody.
 type PostRequestsIDSubmitBody struct {
-	// Digest of the plan that was looked at
+	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
 }
 
 // PostRequestsIDWithdrawBody defines model for PostRequestsIdWithdrawBody.
 type PostRequestsIDWithdrawBody struct {
-	// Digest of the plan that was looked at
+	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
 }
@@ -5356,10 +5696,10 @@ type PostSealKeysAnswer struct {
 	CreatedAt time.Time `json:"createdAt"`
 	ID        string    `json:"id"`
 
-	// IsNewest new values are sealed with it
+	// IsNewest true if central seals new values with this key
 	IsNewest bool `json:"isNewest"`
 
-	// Values values in use that it sealed
+	// Values the number of values in use that are sealed with this key
 	Values int64 `json:"values"`
 }
 
@@ -5367,10 +5707,10 @@ type PostSealKeysAnswer struct {
 type PostSealRenewalAnswer struct {
 	Job *Job `json:"job"`
 
-	// Left ConfigSets and Namespaces that wait for the next renewal
+	// Left the number of ConfigSets and Namespaces that remain for the next renewal
 	Left int64 `json:"left"`
 
-	// Requests without a job: open requests with values under an older key, which no renewal changes
+	// Requests open change requests with values under an older key, which a renewal skips. Returned only if no job was started
 	Requests []string `json:"requests,omitempty"`
 	Skipped  []struct {
 		Path   string `json:"path"`
@@ -5380,19 +5720,19 @@ type PostSealRenewalAnswer struct {
 
 // PostSessionAnswer defines model for PostSessionAnswer.
 type PostSessionAnswer struct {
-	// Csrf what `X-Konor-CSRF` says in each write of this session
+	// Csrf the value to send in `X-Konor-CSRF` with every write in this session
 	Csrf        string `json:"csrf"`
 	Environment *struct {
-		// Colour a colour as CSS has it
+		// Colour a CSS color
 		Colour *string `json:"colour,omitempty"`
 		Label  string  `json:"label"`
 	} `json:"environment,omitempty"`
 
-	// Name of the API key, or of the person
+	// Name the name of the API key or user
 	Name string                `json:"name"`
 	Role PostSessionAnswerRole `json:"role"`
 
-	// Warning what they should know of their rights, or of this central
+	// Warning a warning about the caller's permissions or about this central
 	Warning *string `json:"warning,omitempty"`
 }
 
@@ -5403,10 +5743,10 @@ type PostSessionAnswerRole string
 type PostSessionBody struct {
 	APIKey *string `json:"apiKey,omitempty"`
 
-	// Code of the link that `konor ui` prints
+	// Code the code from the link that `konor ui` prints
 	Code *string `json:"code,omitempty"`
 
-	// Returned the query that the identity provider sent the browser back with
+	// Returned the query string of the identity provider's redirect
 	Returned *string `json:"returned,omitempty"`
 }
 
@@ -5420,22 +5760,22 @@ type PostSessionCodesAnswer struct {
 
 // PostSessionContinueAnswer defines model for PostSessionContinueAnswer.
 type PostSessionContinueAnswer struct {
-	// Csrf what `X-Konor-CSRF` says in each write of this session
+	// Csrf the value to send in `X-Konor-CSRF` with every write in this session
 	Csrf        string `json:"csrf"`
 	Environment *struct {
-		// Colour a colour as CSS has it
+		// Colour a CSS color
 		Colour *string `json:"colour,omitempty"`
 		Label  string  `json:"label"`
 	} `json:"environment,omitempty"`
 
-	// From how the browser called the central that gave the ticket
+	// From the address that the browser used for the central that issued the ticket
 	From string `json:"from"`
 
-	// Name of the API key, or of the person
+	// Name the name of the API key or user
 	Name string                        `json:"name"`
 	Role PostSessionContinueAnswerRole `json:"role"`
 
-	// Warning what they should know of their rights, or of this central
+	// Warning a warning about the caller's permissions or about this central
 	Warning *string `json:"warning,omitempty"`
 }
 
@@ -5451,7 +5791,7 @@ type PostSessionContinueBody struct {
 type PostSessionTicketsAnswer struct {
 	Centrals []Central `json:"centrals"`
 
-	// Ticket good once, for three minutes, at any central of the cluster
+	// Ticket a single-use ticket, valid for 3 minutes on any central of the cluster
 	Ticket string `json:"ticket"`
 }
 
@@ -5462,7 +5802,7 @@ type PostSignInAnswer struct {
 
 // PostSignInBody defines model for PostSignInBody.
 type PostSignInBody struct {
-	// ReturnTo the page /sign-in, as the browser reaches it
+	// ReturnTo the URL of the /sign-in page, as seen by the browser
 	ReturnTo string `json:"returnTo"`
 }
 
@@ -5472,21 +5812,21 @@ type PostTeamsNameValidateBody struct {
 		For    []string          `json:"for,omitempty"`
 		Labels map[string]string `json:"labels,omitempty"`
 
-		// Path of the deployment
+		// Path the deployment path
 		Path string `json:"path"`
 
-		// Prefix stands before the name of each output
+		// Prefix a prefix for every output name
 		Prefix  *string                                      `json:"prefix,omitempty"`
 		Share   []string                                     `json:"share,omitempty"`
 		Upgrade *PostTeamsNameValidateBodyDeploymentsUpgrade `json:"upgrade,omitempty"`
 
-		// Uses an offer of the catalog
+		// Uses the name of an offer in the catalog
 		Uses string `json:"uses"`
 
-		// Version pins this version of the offer
+		// Version the offer version to pin
 		Version *int64 `json:"version,omitempty"`
 
-		// With what is chosen; a value may be { "$output": "PATH#NAME" }
+		// With the input values. Reference another deployment's output with { "$output": "PATH#NAME" }
 		With map[string]json.RawMessage `json:"with,omitempty"`
 	} `json:"deployments"`
 }
@@ -5501,7 +5841,7 @@ type PostThawAnswer struct {
 
 // PostTokensAnswer defines model for PostTokensAnswer.
 type PostTokensAnswer struct {
-	// Address where agents look for central, as the token has it
+	// Address the address of central that is embedded in the token
 	Address *string `json:"address,omitempty"`
 
 	// ExpiresAt ISO 8601, UTC
@@ -5513,19 +5853,19 @@ type PostTokensAnswer struct {
 
 // PostTokensBody defines model for PostTokensBody.
 type PostTokensBody struct {
-	// Ephemeral its nodes are forgotten when they end; `uses` counts those at a time
+	// Ephemeral creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes
 	Ephemeral *bool `json:"ephemeral,omitempty"`
 
 	// Expires Examples: 30m, 24h, 7d
 	Expires *string `json:"expires,omitempty"`
 
-	// Group Lower-case letters, digits, `-`, `.`, `_`; begins and ends with a letter or digit.
+	// Group Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit.
 	Group *string `json:"group,omitempty"`
 
-	// Labels bound to each node that joins with it: groups select by them
+	// Labels token labels for each node that joins with this token. Group selectors match these labels
 	Labels map[string]string `json:"labels,omitempty"`
 
-	// Namespace whose machines those are; of the cluster itself unless given
+	// Namespace the Namespace that owns the nodes (default: none)
 	Namespace *string `json:"namespace,omitempty"`
 	Uses      *int64  `json:"uses,omitempty"`
 }
@@ -5536,21 +5876,21 @@ type PostValidateDependenciesBody struct {
 		For    []string          `json:"for,omitempty"`
 		Labels map[string]string `json:"labels,omitempty"`
 
-		// Path of the deployment
+		// Path the deployment path
 		Path string `json:"path"`
 
-		// Prefix stands before the name of each output
+		// Prefix a prefix for every output name
 		Prefix  *string                                         `json:"prefix,omitempty"`
 		Share   []string                                        `json:"share,omitempty"`
 		Upgrade *PostValidateDependenciesBodyDeploymentsUpgrade `json:"upgrade,omitempty"`
 
-		// Uses an offer of the catalog
+		// Uses the name of an offer in the catalog
 		Uses string `json:"uses"`
 
-		// Version pins this version of the offer
+		// Version the offer version to pin
 		Version *int64 `json:"version,omitempty"`
 
-		// With what is chosen; a value may be { "$output": "PATH#NAME" }
+		// With the input values. Reference another deployment's output with { "$output": "PATH#NAME" }
 		With map[string]json.RawMessage `json:"with,omitempty"`
 	} `json:"deployments"`
 }
@@ -5586,7 +5926,7 @@ type Problem struct {
 
 // PutConfigPathKeyBody defines model for PutConfigPathKeyBody.
 type PutConfigPathKeyBody struct {
-	// Seal whether to seal it; otherwise as it was, or as its schema says
+	// Seal whether to seal the value (default: unchanged, or as the schema requires)
 	Seal *bool `json:"seal,omitempty"`
 
 	// Value any JSON value
@@ -5596,18 +5936,18 @@ type PutConfigPathKeyBody struct {
 // PutRequestsIDBody defines model for PutRequestsIdBody.
 type PutRequestsIDBody struct {
 	Changes []struct {
-		// From the version that the change starts from, where groups run different ones
+		// From the base version for the change, if groups run different versions
 		From *int64 `json:"from,omitempty"`
 
-		// Path A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`.
+		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 		Path   string   `json:"path"`
 		Remove []string `json:"remove,omitempty"`
 
-		// Seal keys to seal, set here or there already; they stay sealed
+		// Seal new or existing keys to seal. They remain sealed in later changes
 		Seal []string                   `json:"seal,omitempty"`
 		Set  map[string]json.RawMessage `json:"set,omitempty"`
 
-		// Unseal keys of `set` to have in plain, though they were sealed
+		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`
 	} `json:"changes,omitempty"`
 	Documents *PutRequestsIDBody_Documents `json:"documents,omitempty"`
@@ -5631,7 +5971,7 @@ type Quota struct {
 	Limits []struct {
 		Max int64 `json:"max"`
 
-		// Of `deployments`, or an offer
+		// Of `deployments` for the total, or the name of an offer
 		Of   string `json:"of"`
 		Used int64  `json:"used"`
 	} `json:"limits"`
@@ -5642,7 +5982,7 @@ type Quota struct {
 type QuotaPage struct {
 	Items []Quota `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -5677,7 +6017,7 @@ type RehearsalState string
 type RehearsalPage struct {
 	Items []Rehearsal `json:"items"`
 
-	// Next there is one page
+	// Next always null, because the list has one page
 	Next any `json:"next"`
 }
 
@@ -5701,23 +6041,23 @@ type Request struct {
 	// ChangedAt ISO 8601, UTC
 	ChangedAt time.Time `json:"changedAt"`
 	Changes   []struct {
-		// From the version that the change starts from, where groups run different ones
+		// From the base version for the change, if groups run different versions
 		From   *int64   `json:"from,omitempty"`
 		Path   string   `json:"path"`
 		Remove []string `json:"remove"`
 
-		// Seal keys to seal, set here or there already; they stay sealed
+		// Seal new or existing keys to seal. They remain sealed in later changes
 		Seal []string                   `json:"seal,omitempty"`
 		Set  map[string]json.RawMessage `json:"set"`
 
-		// Unseal keys of `set` to have in plain, though they were sealed
+		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`
 	} `json:"changes"`
 
 	// CreatedAt ISO 8601, UTC
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Documents manifests; a list leaves out those over 1 MiB
+	// Documents the manifests. List responses omit manifests over 1 MiB
 	Documents *string `json:"documents,omitempty"`
 	ID        string  `json:"id"`
 	Job       *string `json:"job,omitempty"`
@@ -5734,7 +6074,7 @@ type Request struct {
 	State  RequestState `json:"state"`
 	Title  string       `json:"title"`
 
-	// Unless steps that you may not take, each with the reason
+	// Unless the actions that the caller may not perform, each with the reason
 	Unless   map[string]string `json:"unless,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
 }
@@ -5746,7 +6086,7 @@ type RequestState string
 type RequestPage struct {
 	Items []Request `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -5754,7 +6094,7 @@ type RequestPage struct {
 type Reset struct {
 	Groups []Group `json:"groups"`
 
-	// ID TIMELINE-SEQ.K: where the events go on
+	// ID the position where the stream continues, as TIMELINE-SEQ.K
 	ID    string `json:"id"`
 	Nodes []Node `json:"nodes"`
 }
@@ -5776,10 +6116,10 @@ type Revision struct {
 		Version int64  `json:"version"`
 	} `json:"pins"`
 
-	// Reason why it went back
+	// Reason why the revision was rolled back
 	Reason *string `json:"reason,omitempty"`
 
-	// Restores the revision whose content it put back
+	// Restores the earlier revision whose content this revision restores
 	Restores *int64 `json:"restores,omitempty"`
 	Revision int64  `json:"revision"`
 }
@@ -5788,21 +6128,21 @@ type Revision struct {
 type RevisionPage struct {
 	Items []Revision `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Rollout defines model for Rollout.
 type Rollout struct {
-	// By whose word decides: that of agents only where no program reads the group on any node
+	// By whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node
 	By     RolloutBy        `json:"by"`
 	Counts map[string]int64 `json:"counts"`
 
-	// DeadlineAt the same as `until`
+	// DeadlineAt same as `until`
 	DeadlineAt *time.Time `json:"deadlineAt,omitempty"`
 	Job        string     `json:"job"`
 
-	// NeedsPerson it goes on only when somebody resumes or promotes it, or thaws the cluster
+	// NeedsPerson true if the rollout continues only after a resume, a promote or a thaw
 	NeedsPerson *bool   `json:"needsPerson,omitempty"`
 	Phase       string  `json:"phase"`
 	Policy      string  `json:"policy"`
@@ -5813,13 +6153,13 @@ type Rollout struct {
 	StartedAt time.Time `json:"startedAt"`
 	State     string    `json:"state"`
 
-	// Unproved why its policy is not proved: it is bounded, or used as unverified
+	// Unproved why the policy is not verified: its check reached a limit, or it is marked as unverified
 	Unproved *string `json:"unproved,omitempty"`
 
-	// Until when it goes on, or gives up, by itself
+	// Until when the rollout automatically continues or times out
 	Until *time.Time `json:"until,omitempty"`
 
-	// WaitsFor what it waits for, as a sentence; left out where nothing is missing
+	// WaitsFor a sentence that describes what the rollout is waiting for, omitted if it is not waiting
 	WaitsFor *string `json:"waitsFor,omitempty"`
 	Wave     *struct {
 		Applied int64 `json:"applied"`
@@ -5829,19 +6169,19 @@ type Rollout struct {
 		Nodes   int64 `json:"nodes"`
 		Of      int64 `json:"of"`
 
-		// Target a number of nodes, a share, or labels
+		// Target a node count, a percentage or a label selector
 		Target string `json:"target"`
 	} `json:"wave,omitempty"`
 }
 
-// RolloutBy whose word decides: that of agents only where no program reads the group on any node
+// RolloutBy whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node
 type RolloutBy string
 
 // Rule defines model for Rule.
 type Rule struct {
 	By string `json:"by"`
 
-	// Examples each has to come true
+	// Examples test cases that the rule must pass
 	Examples []struct {
 		By *struct {
 			Name  *string  `json:"name,omitempty"`
@@ -5880,16 +6220,16 @@ type Rule struct {
 		} `json:"plan,omitempty"`
 	} `json:"examples,omitempty"`
 
-	// Expression CEL over deployment, offer, plan and by; true allows
+	// Expression a CEL expression over deployment, offer, plan and by. The rule allows the deployment if the result is true
 	Expression string            `json:"expression"`
 	Kind       string            `json:"kind"`
 	Labels     map[string]string `json:"labels"`
 
-	// Message what a person hears whose order it denies
+	// Message the message that users see when the rule denies a deployment
 	Message string `json:"message"`
 	Path    string `json:"path"`
 	Source  *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
@@ -5913,7 +6253,7 @@ type RuleExamplesPlanNotesKind string
 type RulePage struct {
 	Items []Rule `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -5924,10 +6264,10 @@ type Schema struct {
 	Labels map[string]string `json:"labels"`
 	Path   string            `json:"path"`
 
-	// Schema a JSON Schema 2020-12 of the entries
+	// Schema a JSON Schema 2020-12 for the entries of a ConfigSet
 	Schema map[string]any `json:"schema"`
 	Source *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
@@ -5942,32 +6282,32 @@ type Schema struct {
 type SchemaPage struct {
 	Items []Schema `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // Source defines model for Source.
 type Source struct {
-	// Branch a branch; default: main
+	// Branch a branch name (default: main)
 	Branch *string `json:"branch,omitempty"`
 	By     string  `json:"by"`
 
-	// Interval a time between two looks; default: 1m
+	// Interval a polling interval (default: 1m)
 	Interval *string           `json:"interval,omitempty"`
 	Kind     string            `json:"kind"`
 	Labels   map[string]string `json:"labels"`
 	Name     string            `json:"name"`
 
-	// Namespace the Namespace that owns it
+	// Namespace the Namespace that owns the resource
 	Namespace *string `json:"namespace,omitempty"`
 
-	// Path the folder in it that is read, and delivered to; default: all of it
+	// Path the directory within the source to read from and deliver to (default: the root)
 	Path   *string `json:"path,omitempty"`
 	Status struct {
-		// ChangedAt when a look last found something new
+		// ChangedAt when a poll last found a change
 		ChangedAt *time.Time `json:"changedAt,omitempty"`
 
-		// Commit the one that was read last; a plain folder has none
+		// Commit the last commit that central read, omitted for a plain directory
 		Commit    *string `json:"commit,omitempty"`
 		Documents []struct {
 			Address string  `json:"address"`
@@ -5975,16 +6315,20 @@ type Source struct {
 			File    string  `json:"file"`
 		} `json:"documents"`
 
-		// Failure why the last look failed
+		// Failure why the last poll failed
 		Failure *string `json:"failure,omitempty"`
 		Kept    []struct {
-			// Address gone from the source, and not removed
+			// Address a resource that was removed from the source but not deleted
 			Address string `json:"address"`
 			Reason  string `json:"reason"`
 		} `json:"kept"`
 
-		// LookedAt when this central last looked
+		// LookedAt Use `polledAt`.
+		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 		LookedAt *time.Time `json:"lookedAt,omitempty"`
+
+		// PolledAt when this central last polled the source
+		PolledAt *time.Time `json:"polledAt,omitempty"`
 		Problems []struct {
 			File    string `json:"file"`
 			Line    int64  `json:"line"`
@@ -5993,23 +6337,23 @@ type Source struct {
 		State SourceStatusState `json:"state"`
 	} `json:"status"`
 
-	// Target it is only delivered to: central does not read it
+	// Target true if the source is only a target for GitOps delivery. Central does not read manifests from it
 	Target *bool `json:"target,omitempty"`
 
-	// TokenFile an absolute path on central of a file with the token for https
+	// TokenFile the absolute path of a file on central that contains the HTTPS access token
 	TokenFile *string `json:"tokenFile,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time `json:"updatedAt"`
 
-	// URL a Git repository, or the absolute path of a folder on central
+	// URL a Git repository URL, or the absolute path of a directory on central
 	URL string `json:"url"`
 
-	// User the account of the token, for hosts that ask for one
+	// User the user name for the token, if the Git host requires one
 	User    *string `json:"user,omitempty"`
 	Version int64   `json:"version"`
 
-	// WebhookSecretFile an absolute path on central of a file with the secret of its webhooks
+	// WebhookSecretFile the absolute path of a file on central that contains the webhook secret
 	WebhookSecretFile *string `json:"webhookSecretFile,omitempty"`
 }
 
@@ -6020,7 +6364,7 @@ type SourceStatusState string
 type SourcePage struct {
 	Items []Source `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -6043,18 +6387,18 @@ type Team struct {
 	Kind   string                                        `json:"kind"`
 	Labels map[string]string                             `json:"labels"`
 
-	// Members names of API keys
+	// Members the names of the API keys in the team
 	Members []string `json:"members,omitempty"`
 	Name    string   `json:"name"`
 	Source  *struct {
-		// Commit that brought it as it is
+		// Commit the commit that last changed the resource
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
 		Name   string  `json:"name"`
 	} `json:"source,omitempty"`
 	Status *struct {
 		Roles []struct {
-			// Path a namespace that the caller may see
+			// Path a Namespace that the caller can view
 			Path string              `json:"path"`
 			Role TeamStatusRolesRole `json:"role"`
 		} `json:"roles"`
@@ -6086,7 +6430,7 @@ type TeamStatusRolesRole string
 type TeamPage struct {
 	Items []Team `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -6095,7 +6439,7 @@ type Token struct {
 	Binds *struct {
 		Labels map[string]string `json:"labels"`
 
-		// Namespace whose machines; left out for those of the cluster itself
+		// Namespace the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace
 		Namespace *string `json:"namespace,omitempty"`
 	} `json:"binds,omitempty"`
 	By string `json:"by"`
@@ -6103,18 +6447,18 @@ type Token struct {
 	// CreatedAt ISO 8601, UTC
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Ephemeral its nodes are forgotten when they end, and give their use back
+	// Ephemeral true if central removes the token's nodes after they stop, which frees their uses
 	Ephemeral *bool `json:"ephemeral,omitempty"`
 
 	// ExpiresAt ISO 8601, UTC
 	ExpiresAt time.Time `json:"expiresAt"`
 
-	// Group that it adds
+	// Group the group that the token joins
 	Group *string  `json:"group,omitempty"`
 	ID    string   `json:"id"`
 	Nodes []string `json:"nodes,omitempty"`
 
-	// Reason why it is invalid: its group was deleted, or its creator lost the right to create it
+	// Reason why the token is invalid: its group was deleted, or its creator lost the permission to create it
 	Reason *string    `json:"reason,omitempty"`
 	State  TokenState `json:"state"`
 	Used   int64      `json:"used"`
@@ -6128,7 +6472,7 @@ type TokenState string
 type TokenPage struct {
 	Items []Token `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -6137,7 +6481,7 @@ type Upgrade struct {
 	Actions []UpgradeActions `json:"actions"`
 	By      *string          `json:"by,omitempty"`
 
-	// Counts of all deployments for the offer's owner; for others, of those that they may see
+	// Counts deployment counts: the offer's owner sees all deployments, and other callers see those that they can view
 	Counts struct {
 		AtGate    int64 `json:"at-gate"`
 		Current   int64 `json:"current"`
@@ -6152,7 +6496,7 @@ type Upgrade struct {
 		WentBack  int64 `json:"went-back"`
 	} `json:"counts"`
 
-	// Deployments the first few of those behind that the caller may see
+	// Deployments a sample of the outdated deployments that the caller can view
 	Deployments []struct {
 		Is     UpgradeDeploymentsIs `json:"is"`
 		Path   string               `json:"path"`
@@ -6160,35 +6504,35 @@ type Upgrade struct {
 		Wave   *int64               `json:"wave,omitempty"`
 	} `json:"deployments"`
 
-	// Latest the newest version of the offer
+	// Latest the latest version of the offer
 	Latest      int64 `json:"latest"`
 	NeedsPerson bool  `json:"needsPerson"`
 
-	// Number counts the upgrades of this offer
+	// Number the sequence number of this upgrade within the offer
 	Number int64   `json:"number"`
 	Offer  string  `json:"offer"`
 	Policy *string `json:"policy,omitempty"`
 
-	// Reason what it waits for, or how it ended
+	// Reason what the upgrade is waiting for, or why it ended
 	Reason string `json:"reason"`
 
 	// StartedAt ISO 8601, UTC
 	StartedAt *time.Time   `json:"startedAt,omitempty"`
 	State     UpgradeState `json:"state"`
 
-	// Until when its bake ends
+	// Until when the current bake ends
 	Until *time.Time `json:"until,omitempty"`
 
-	// Version the one that it brings
+	// Version the target version of the upgrade
 	Version int64 `json:"version"`
 
-	// Wave the one that has begun last, from 1
+	// Wave the most recently started wave, counted from 1
 	Wave  int64 `json:"wave"`
 	Waves []struct {
 		Failed  int64 `json:"failed"`
 		Ordered int64 `json:"ordered"`
 
-		// Planned how many it was to add; told to the offer's owner
+		// Planned the planned number of deployments in this wave, visible only to the offer's owner
 		Planned  *int64 `json:"planned,omitempty"`
 		Reach    string `json:"reach"`
 		Upgraded int64  `json:"upgraded"`
@@ -6206,17 +6550,17 @@ type UpgradeState string
 
 // Validation defines model for Validation.
 type Validation struct {
-	// Order the paths in the order of making; empty where they are not valid
+	// Order the paths in creation order, empty if the deployments are invalid
 	Order      []string `json:"order"`
 	Valid      bool     `json:"valid"`
 	Violations []struct {
 		Check   ValidationViolationsCheck `json:"check"`
 		Message string                    `json:"message"`
 
-		// Path of the deployment; of a quota, its namespace
+		// Path the path of the deployment, or of the Namespace for a quota problem
 		Path *string `json:"path,omitempty"`
 
-		// Pointer where it stands in the document of the deployment
+		// Pointer the JSON pointer into the deployment's manifest
 		Pointer *string `json:"pointer,omitempty"`
 	} `json:"violations"`
 }
@@ -6235,7 +6579,7 @@ type VersionShare struct {
 type VersionSharePage struct {
 	Items []VersionShare `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
@@ -6244,14 +6588,26 @@ type Vitals struct {
 	CentralRoundTripMs *float64 `json:"centralRoundTripMs,omitempty"`
 	CPUShare           *float64 `json:"cpuShare,omitempty"`
 
-	// HeardAt ISO 8601, UTC
+	// HeardAt Use `lastSeenAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	HeardAt *time.Time `json:"heardAt,omitempty"`
 
-	// HeardByGossipAt ISO 8601, UTC
+	// HeardByGossipAt Use `lastSeenByGossipAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	HeardByGossipAt *time.Time `json:"heardByGossipAt,omitempty"`
 
-	// HeardByLinkAt ISO 8601, UTC
-	HeardByLinkAt    *time.Time     `json:"heardByLinkAt,omitempty"`
+	// HeardByLinkAt Use `lastSeenByLinkAt`.
+	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
+	HeardByLinkAt *time.Time `json:"heardByLinkAt,omitempty"`
+
+	// LastSeenAt ISO 8601, UTC
+	LastSeenAt *time.Time `json:"lastSeenAt,omitempty"`
+
+	// LastSeenByGossipAt ISO 8601, UTC
+	LastSeenByGossipAt *time.Time `json:"lastSeenByGossipAt,omitempty"`
+
+	// LastSeenByLinkAt ISO 8601, UTC
+	LastSeenByLinkAt *time.Time     `json:"lastSeenByLinkAt,omitempty"`
 	Liveness         VitalsLiveness `json:"liveness"`
 	Load1            *float64       `json:"load1,omitempty"`
 	LoopLagMaxMs     *float64       `json:"loopLagMaxMs,omitempty"`
@@ -6268,15 +6624,15 @@ type Vitals struct {
 	Processes *int64   `json:"processes,omitempty"`
 	Reasons   []string `json:"reasons"`
 
-	// RoundTripMs median to its peers, as the node measured it
+	// RoundTripMs the median round-trip time to peers, measured by the node
 	RoundTripMs *float64 `json:"roundTripMs,omitempty"`
 	RssBytes    *float64 `json:"rssBytes,omitempty"`
 
-	// State healthy needs proof
+	// State a node is `healthy` only if recent measurements confirm it
 	State    VitalsState `json:"state"`
 	UptimeMs *float64    `json:"uptimeMs,omitempty"`
 
-	// Version of the agent
+	// Version the agent version
 	Version string `json:"version"`
 }
 
@@ -6286,121 +6642,121 @@ type VitalsLiveness string
 // VitalsPlatformKind defines model for Vitals.Platform.Kind.
 type VitalsPlatformKind string
 
-// VitalsState healthy needs proof
+// VitalsState a node is `healthy` only if recent measurements confirm it
 type VitalsState string
 
 // VitalsPage defines model for VitalsPage.
 type VitalsPage struct {
 	Items []Vitals `json:"items"`
 
-	// Next cursor of the next page
+	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
 
 // GetActorsParams defines parameters for GetActors.
 type GetActorsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Kind only of this kind, as `job`
+	// Kind filter by kind, such as `job`
 	Kind *string `form:"kind,omitempty" json:"kind,omitempty"`
 
-	// State only in this state, as the list shows it
+	// State filter by state, as shown in the list
 	State *string `form:"state,omitempty" json:"state,omitempty"`
 }
 
 // GetActorsAddressParams defines parameters for GetActorsAddress.
 type GetActorsAddressParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetActorsAddressEventsParams defines parameters for GetActorsAddressEvents.
 type GetActorsAddressEventsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At only what was told up to the record of this sequence
+	// At include only records up to this journal sequence number
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetAdminAuditNamespaceParams defines parameters for GetAdminAuditNamespace.
 type GetAdminAuditNamespaceParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostAdminRollbackParams defines parameters for PostAdminRollback.
 type PostAdminRollbackParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetAdminStatusParams defines parameters for GetAdminStatus.
 type GetAdminStatusParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetAlertsParams defines parameters for GetAlerts.
 type GetAlertsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string               `form:"cursor,omitempty" json:"cursor,omitempty"`
 	State  *GetAlertsParamsState `form:"state,omitempty" json:"state,omitempty"`
 
-	// Kind such as flapping
+	// Kind an alert kind, such as flapping
 	Kind *string `form:"kind,omitempty" json:"kind,omitempty"`
 }
 
@@ -6409,30 +6765,30 @@ type GetAlertsParamsState string
 
 // PostAlertsTestParams defines parameters for PostAlertsTest.
 type PostAlertsTestParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetAnalyticsAnomaliesParams defines parameters for GetAnalyticsAnomalies.
 type GetAnalyticsAnomaliesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string                           `form:"cursor,omitempty" json:"cursor,omitempty"`
 	State  *GetAnalyticsAnomaliesParamsState `form:"state,omitempty" json:"state,omitempty"`
 
-	// Kind such as flapping
+	// Kind an alert kind, such as flapping
 	Kind *string `form:"kind,omitempty" json:"kind,omitempty"`
 }
 
@@ -6441,17 +6797,17 @@ type GetAnalyticsAnomaliesParamsState string
 
 // GetAnalyticsNodesParams defines parameters for GetAnalyticsNodes.
 type GetAnalyticsNodesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Sort by name, or the worst first; what is measured moves between two pages
+	// Sort sort by name, or least healthy first. The health order can change between pages
 	Sort *GetAnalyticsNodesParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
 }
 
@@ -6460,27 +6816,27 @@ type GetAnalyticsNodesParamsSort string
 
 // GetAnalyticsPlatformsParams defines parameters for GetAnalyticsPlatforms.
 type GetAnalyticsPlatformsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // GetAnalyticsVersionsParams defines parameters for GetAnalyticsVersions.
 type GetAnalyticsVersionsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -6491,10 +6847,10 @@ type PostApplyJSONBody struct {
 
 // PostApplyParams defines parameters for PostApply.
 type PostApplyParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh  *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 	DryRun *bool `form:"dryRun,omitempty" json:"dryRun,omitempty"`
 
@@ -6502,16 +6858,16 @@ type PostApplyParams struct {
 	Plan      *string                   `form:"plan,omitempty" json:"plan,omitempty"`
 	OnFailure *PostApplyParamsOnFailure `form:"onFailure,omitempty" json:"onFailure,omitempty"`
 
-	// Supersede take back what is being rolled out, instead of waiting
+	// Supersede abort the current rollout instead of waiting for it
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -6528,90 +6884,90 @@ type PostApply200JSONResponseBody struct {
 
 // GetAppsParams defines parameters for GetApps.
 type GetAppsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // GetAppsNodeNameParams defines parameters for GetAppsNodeName.
 type GetAppsNodeNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostAppsNodeNameRetryParams defines parameters for PostAppsNodeNameRetry.
 type PostAppsNodeNameRetryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostAppsNodeNameRollbackParams defines parameters for PostAppsNodeNameRollback.
 type PostAppsNodeNameRollbackParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostAppsNodeNameUnpinParams defines parameters for PostAppsNodeNameUnpin.
 type PostAppsNodeNameUnpinParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetAuditParams defines parameters for GetAudit.
 type GetAuditParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At only what was told up to the record of this sequence
+	// At include only records up to this journal sequence number
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Actor who: `key/ID`
+	// Actor filter by caller, such as `key/ID`
 	Actor *string `form:"actor,omitempty" json:"actor,omitempty"`
 
-	// Resource an actor address
+	// Resource filter by resource, as an actor address
 	Resource *string `form:"resource,omitempty" json:"resource,omitempty"`
 	Action   *string `form:"action,omitempty" json:"action,omitempty"`
 
@@ -6624,328 +6980,328 @@ type GetAuditParams struct {
 
 // GetCatalogParams defines parameters for GetCatalog.
 type GetCatalogParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Search words of name and description
+	// Search search terms to match in the name and description
 	Search *string `form:"search,omitempty" json:"search,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetCatalogNameParams defines parameters for GetCatalogName.
 type GetCatalogNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostCatalogNameRollbackParams defines parameters for PostCatalogNameRollback.
 type PostCatalogNameRollbackParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetCatalogNameRolloutParams defines parameters for GetCatalogNameRollout.
 type GetCatalogNameRolloutParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostCatalogNameRolloutAbortParams defines parameters for PostCatalogNameRolloutAbort.
 type PostCatalogNameRolloutAbortParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCatalogNameRolloutPauseParams defines parameters for PostCatalogNameRolloutPause.
 type PostCatalogNameRolloutPauseParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCatalogNameRolloutPromoteParams defines parameters for PostCatalogNameRolloutPromote.
 type PostCatalogNameRolloutPromoteParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCatalogNameRolloutResumeParams defines parameters for PostCatalogNameRolloutResume.
 type PostCatalogNameRolloutResumeParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCatalogNameRolloutRetryParams defines parameters for PostCatalogNameRolloutRetry.
 type PostCatalogNameRolloutRetryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCatalogNameRolloutStartParams defines parameters for PostCatalogNameRolloutStart.
 type PostCatalogNameRolloutStartParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetCentralsParams defines parameters for GetCentrals.
 type GetCentralsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostCentralsAnnounceParams defines parameters for PostCentralsAnnounce.
 type PostCentralsAnnounceParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostCentralsHandOverParams defines parameters for PostCentralsHandOver.
 type PostCentralsHandOverParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetChecksParams defines parameters for GetChecks.
 type GetChecksParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteChecksNameParams defines parameters for DeleteChecksName.
 type DeleteChecksNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetChecksNameParams defines parameters for GetChecksName.
 type GetChecksNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetConfigParams defines parameters for GetConfig.
 type GetConfigParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetConfigListParams defines parameters for GetConfigList.
 type GetConfigListParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteConfigPathListParams defines parameters for DeleteConfigPathList.
 type DeleteConfigPathListParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetConfigPathListParams defines parameters for GetConfigPathList.
 type GetConfigPathListParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Version an older version of the path
+	// Version an earlier version of the ConfigSet
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Reveal the values behind sealed ones, for publishers; the audit tells of it
+	// Reveal decrypt sealed values. Requires the publisher role and is recorded in the audit log
 	Reveal    *bool `form:"reveal,omitempty" json:"reveal,omitempty"`
 	Recursive *bool `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// IfNoneMatch the `ETag` that the reader has: 304 when it still holds
+	// IfNoneMatch A cached `ETag`. The response is 304 if it is still current.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
@@ -6956,212 +7312,212 @@ type GetConfigPathList200JSONResponseBody struct {
 
 // PatchConfigPathListParams defines parameters for PatchConfigPathList.
 type PatchConfigPathListParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede take back what is being rolled out, instead of waiting
+	// Supersede abort the current rollout instead of waiting for it
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
-	// From the version that the change starts from, where groups run different ones
+	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // DeleteConfigPathKeyParams defines parameters for DeleteConfigPathKey.
 type DeleteConfigPathKeyParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede take back what is being rolled out, instead of waiting
+	// Supersede abort the current rollout instead of waiting for it
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
-	// From the version that the change starts from, where groups run different ones
+	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetConfigPathKeyParams defines parameters for GetConfigPathKey.
 type GetConfigPathKeyParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Version an older version of the path
+	// Version an earlier version of the ConfigSet
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Reveal the values behind sealed ones, for publishers; the audit tells of it
+	// Reveal decrypt sealed values. Requires the publisher role and is recorded in the audit log
 	Reveal *bool `form:"reveal,omitempty" json:"reveal,omitempty"`
 
-	// IfNoneMatch the `ETag` that the reader has: 304 when it still holds
+	// IfNoneMatch A cached `ETag`. The response is 304 if it is still current.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // PutConfigPathKeyParams defines parameters for PutConfigPathKey.
 type PutConfigPathKeyParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede take back what is being rolled out, instead of waiting
+	// Supersede abort the current rollout instead of waiting for it
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
-	// From the version that the change starts from, where groups run different ones
+	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetDependenciesParams defines parameters for GetDependencies.
 type GetDependenciesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Path only what this one needs, and what a change of it would touch
+	// Path return only the dependencies and dependents of this deployment
 	Path *string `form:"path,omitempty" json:"path,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetDependenciesGraphParams defines parameters for GetDependenciesGraph.
 type GetDependenciesGraphParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Path only what this one needs, and what a change of it would touch
+	// Path return only the dependencies and dependents of this deployment
 	Path *string `form:"path,omitempty" json:"path,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostDeployParams defines parameters for PostDeploy.
 type PostDeployParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostDeployPreviewParams defines parameters for PostDeployPreview.
 type PostDeployPreviewParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetDeploymentsParams defines parameters for GetDeployments.
 type GetDeploymentsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// State any of these, with commas between: ready, changing, paused, failed, unknown, drifted, deleting, committed, conflict
+	// State filter by a comma-separated list of states: ready, changing, paused, failed, unknown, drifted, deleting, committed, conflict
 	State *string `form:"state,omitempty" json:"state,omitempty"`
 
-	// Uses an offer
+	// Uses filter by offer
 	Uses *string `form:"uses,omitempty" json:"uses,omitempty"`
 
-	// Below at this path, or below it
+	// Below filter by path, including the paths below it
 	Below *string `form:"below,omitempty" json:"below,omitempty"`
 
-	// Search words of path, offer, state, groups and labels
+	// Search search terms to match in the path, offer, state, groups and labels
 	Search *string `form:"search,omitempty" json:"search,omitempty"`
 
-	// Behind whether the offer has a newer version
+	// Behind filter by whether the offer has a newer version
 	Behind *bool `form:"behind,omitempty" json:"behind,omitempty"`
 
-	// Shared those that others share with the caller's teams, in place of the caller's own
+	// Shared list the deployments that are shared with the caller's teams instead of the caller's own
 	Shared *bool `form:"shared,omitempty" json:"shared,omitempty"`
 
-	// Sort `trouble`: what stands still, then what is under way, then what is ready; one that changes its state between two pages may be missed
+	// Sort `trouble` sorts blocked deployments first, then those in progress, then ready ones. A deployment that changes state between pages can be missed
 	Sort *GetDeploymentsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
@@ -7170,133 +7526,133 @@ type GetDeploymentsParamsSort string
 
 // DeleteDeploymentsPathParams defines parameters for DeleteDeploymentsPath.
 type DeleteDeploymentsPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Forget for publishers: end it without its engine; what it made may live on
+	// Forget remove the deployment without running its engine, so its resources may still exist. Requires the publisher role
 	Forget *bool `form:"forget,omitempty" json:"forget,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetDeploymentsPathParams defines parameters for GetDeploymentsPath.
 type GetDeploymentsPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostDeploymentsPathRollbackParams defines parameters for PostDeploymentsPathRollback.
 type PostDeploymentsPathRollbackParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostDeploymentsPathRolloutAbortParams defines parameters for PostDeploymentsPathRolloutAbort.
 type PostDeploymentsPathRolloutAbortParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostDeploymentsPathRolloutPromoteParams defines parameters for PostDeploymentsPathRolloutPromote.
 type PostDeploymentsPathRolloutPromoteParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostDeploymentsPathRolloutRetryParams defines parameters for PostDeploymentsPathRolloutRetry.
 type PostDeploymentsPathRolloutRetryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostDeploymentsPathStatePushParams defines parameters for PostDeploymentsPathStatePush.
 type PostDeploymentsPathStatePushParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -7307,16 +7663,16 @@ type PostDiffJSONBody struct {
 
 // PostDiffParams defines parameters for PostDiff.
 type PostDiffParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -7325,121 +7681,121 @@ type PostDiffJSONBody1 = []Manifest
 
 // GetEnginePlansPathParams defines parameters for GetEnginePlansPath.
 type GetEnginePlansPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetEngineStatesPathParams defines parameters for GetEngineStatesPath.
 type GetEngineStatesPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetEventsParams defines parameters for GetEvents.
 type GetEventsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool   `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Since *string `form:"since,omitempty" json:"since,omitempty"`
 
-	// Group only events that concern this group
+	// Group filter by group
 	Group *string `form:"group,omitempty" json:"group,omitempty"`
 
-	// Typed false: every event is a `message`, for browsers, which hear only types that they name
+	// Typed if false, every event has the type `message`, so a browser needs only one listener
 	Typed *bool `form:"typed,omitempty" json:"typed,omitempty"`
 
-	// LastEventID the `id` after which to go on; it counts before `since`
+	// LastEventID Resume after the event with this `id`. Takes precedence over `since`.
 	LastEventID *string `json:"Last-Event-ID,omitempty"`
 }
 
 // GetFleetDiffParams defines parameters for GetFleetDiff.
 type GetFleetDiffParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetFreezeParams defines parameters for GetFreeze.
 type GetFreezeParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostFreezeParams defines parameters for PostFreeze.
 type PostFreezeParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetGitopsHistoryParams defines parameters for GetGitopsHistory.
 type GetGitopsHistoryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Deployment a path
+	// Deployment filter by deployment path
 	Deployment *string `form:"deployment,omitempty" json:"deployment,omitempty"`
 }
 
 // GetGitopsStatusParams defines parameters for GetGitopsStatus.
 type GetGitopsStatusParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostGitopsSyncParams defines parameters for PostGitopsSync.
 type PostGitopsSyncParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -7450,353 +7806,368 @@ type PostGitopsSync200JSONResponseBody struct {
 
 // GetGossipParams defines parameters for GetGossip.
 type GetGossipParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostGossipRotationParams defines parameters for PostGossipRotation.
 type PostGossipRotationParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetGroupsParams defines parameters for GetGroups.
 type GetGroupsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteGroupsNameParams defines parameters for DeleteGroupsName.
 type DeleteGroupsNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetGroupsNameParams defines parameters for GetGroupsName.
 type GetGroupsNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetGroupsNameDiffParams defines parameters for GetGroupsNameDiff.
 type GetGroupsNameDiffParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 	From  int64 `form:"from" json:"from"`
 	To    int64 `form:"to" json:"to"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetGroupsNameEffectiveParams defines parameters for GetGroupsNameEffective.
 type GetGroupsNameEffectiveParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh    *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetGroupsNameNodesParams defines parameters for GetGroupsNameNodes.
 type GetGroupsNameNodesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Awaited only nodes in trouble or on their way
+	// Awaited return only nodes that have a problem or are still updating
 	Awaited *bool `form:"awaited,omitempty" json:"awaited,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetGroupsNameRevisionsParams defines parameters for GetGroupsNameRevisions.
 type GetGroupsNameRevisionsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetGroupsNameRevisionsRevisionCourseParams defines parameters for GetGroupsNameRevisionsRevisionCourse.
 type GetGroupsNameRevisionsRevisionCourseParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Node a node whose way is told as `way`
+	// Node a node whose timeline is returned in `way`
 	Node *string `form:"node,omitempty" json:"node,omitempty"`
 
-	// At only what was told up to the record of this sequence
+	// At include only records up to this journal sequence number
+	At *int64 `form:"at,omitempty" json:"at,omitempty"`
+}
+
+// GetGroupsNameRevisionsRevisionTimelineParams defines parameters for GetGroupsNameRevisionsRevisionTimeline.
+type GetGroupsNameRevisionsRevisionTimelineParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Node a node whose timeline is returned in `way`
+	Node *string `form:"node,omitempty" json:"node,omitempty"`
+
+	// At include only records up to this journal sequence number
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostGroupsNameRollbackParams defines parameters for PostGroupsNameRollback.
 type PostGroupsNameRollbackParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutAbortParams defines parameters for PostGroupsNameRolloutAbort.
 type PostGroupsNameRolloutAbortParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutKeepParams defines parameters for PostGroupsNameRolloutKeep.
 type PostGroupsNameRolloutKeepParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutPauseParams defines parameters for PostGroupsNameRolloutPause.
 type PostGroupsNameRolloutPauseParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutPromoteParams defines parameters for PostGroupsNameRolloutPromote.
 type PostGroupsNameRolloutPromoteParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutResumeParams defines parameters for PostGroupsNameRolloutResume.
 type PostGroupsNameRolloutResumeParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameRolloutRetryParams defines parameters for PostGroupsNameRolloutRetry.
 type PostGroupsNameRolloutRetryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostGroupsNameTokensParams defines parameters for PostGroupsNameTokens.
 type PostGroupsNameTokensParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetGroupsNameUndoParams defines parameters for GetGroupsNameUndo.
 type GetGroupsNameUndoParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetHistoryPathParams defines parameters for GetHistoryPath.
 type GetHistoryPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Changes also what each changed, key by key, and what became of its job
+	// Changes include the changed keys and the job outcome of each version
 	Changes *bool `form:"changes,omitempty" json:"changes,omitempty"`
 
-	// Key only the versions that changed this key, each with that change
+	// Key return only the versions that changed this key, each with its change
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 }
 
 // PostHooksGitParams defines parameters for PostHooksGit.
 type PostHooksGitParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetJobsParams defines parameters for GetJobs.
 type GetJobsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string             `form:"cursor,omitempty" json:"cursor,omitempty"`
 	State  *GetJobsParamsState `form:"state,omitempty" json:"state,omitempty"`
 	Group  *string             `form:"group,omitempty" json:"group,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
@@ -7805,328 +8176,328 @@ type GetJobsParamsState string
 
 // GetJobsIDParams defines parameters for GetJobsID.
 type GetJobsIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostJobsIDCancelParams defines parameters for PostJobsIDCancel.
 type PostJobsIDCancelParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetJobsIDLogParams defines parameters for GetJobsIDLog.
 type GetJobsIDLogParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetJobsIDPlanParams defines parameters for GetJobsIDPlan.
 type GetJobsIDPlanParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostJobsIDRetryParams defines parameters for PostJobsIDRetry.
 type PostJobsIDRetryParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetKeysParams defines parameters for GetKeys.
 type GetKeysParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostKeysParams defines parameters for PostKeys.
 type PostKeysParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostKeysRotationParams defines parameters for PostKeysRotation.
 type PostKeysRotationParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // DeleteKeysIDParams defines parameters for DeleteKeysID.
 type DeleteKeysIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostKeysIDAllowParams defines parameters for PostKeysIDAllow.
 type PostKeysIDAllowParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetMomentParams defines parameters for GetMoment.
 type GetMomentParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Time ISO 8601 with a zone; now, unless given
+	// Time ISO 8601 with a time zone (default: now)
 	Time *time.Time `form:"time,omitempty" json:"time,omitempty"`
 }
 
 // GetNamespacesParams defines parameters for GetNamespaces.
 type GetNamespacesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteNamespacesNameParams defines parameters for DeleteNamespacesName.
 type DeleteNamespacesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetNamespacesNameParams defines parameters for GetNamespacesName.
 type GetNamespacesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetNeedsParams defines parameters for GetNeeds.
 type GetNeedsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetNodeMapParams defines parameters for GetNodeMap.
 type GetNodeMapParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Group only the nodes of this group
+	// Group filter by group
 	Group *string `form:"group,omitempty" json:"group,omitempty"`
 
-	// By a label, or `group`, `version`, `revision`, `nothing`
+	// By a label name, or one of `group`, `version`, `revision` and `nothing`
 	By *string `form:"by,omitempty" json:"by,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetNodesParams defines parameters for GetNodes.
 type GetNodesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteNodesNameParams defines parameters for DeleteNodesName.
 type DeleteNodesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetNodesNameParams defines parameters for GetNodesName.
 type GetNodesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostNodesNameDrainParams defines parameters for PostNodesNameDrain.
 type PostNodesNameDrainParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostNodesNameForgetParams defines parameters for PostNodesNameForget.
 type PostNodesNameForgetParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetNodesNameHealthParams defines parameters for GetNodesNameHealth.
 type GetNodesNameHealthParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// From ISO 8601; default: the newest sixty stretches
+	// From ISO 8601 (default range: the latest 60 time buckets)
 	From *time.Time `form:"from,omitempty" json:"from,omitempty"`
 
-	// To ISO 8601; default: the newest sixty stretches
+	// To ISO 8601 (default range: the latest 60 time buckets)
 	To         *time.Time                          `form:"to,omitempty" json:"to,omitempty"`
 	Resolution *GetNodesNameHealthParamsResolution `form:"resolution,omitempty" json:"resolution,omitempty"`
 }
@@ -8136,92 +8507,92 @@ type GetNodesNameHealthParamsResolution string
 
 // PostNodesNameUndrainParams defines parameters for PostNodesNameUndrain.
 type PostNodesNameUndrainParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetOffersParams defines parameters for GetOffers.
 type GetOffersParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteOffersNameParams defines parameters for DeleteOffersName.
 type DeleteOffersNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetOffersNameParams defines parameters for GetOffersName.
 type GetOffersNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetOpenapiJSONParams defines parameters for GetOpenapiJSON.
 type GetOpenapiJSONParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetOverviewParams defines parameters for GetOverview.
 type GetOverviewParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
@@ -8232,16 +8603,16 @@ type PostPlanJSONBody struct {
 
 // PostPlanParams defines parameters for PostPlan.
 type PostPlanParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -8250,17 +8621,17 @@ type PostPlanJSONBody1 = []Manifest
 
 // GetPoliciesParams defines parameters for GetPolicies.
 type GetPoliciesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
@@ -8271,16 +8642,16 @@ type PostPoliciesCheckJSONBody struct {
 
 // PostPoliciesCheckParams defines parameters for PostPoliciesCheck.
 type PostPoliciesCheckParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
@@ -8289,793 +8660,793 @@ type PostPoliciesCheckJSONBody1 = []Manifest
 
 // DeletePoliciesNameParams defines parameters for DeletePoliciesName.
 type DeletePoliciesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetPoliciesNameParams defines parameters for GetPoliciesName.
 type GetPoliciesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetQuotasParams defines parameters for GetQuotas.
 type GetQuotasParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetQuotasPathParams defines parameters for GetQuotasPath.
 type GetQuotasPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetRecordsParams defines parameters for GetRecords.
 type GetRecordsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Around the newest record, unless given
+	// Around a sequence number (default: the latest record)
 	Around *int64 `form:"around,omitempty" json:"around,omitempty"`
 	Limit  *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 }
 
 // GetRecordsSeqParams defines parameters for GetRecordsSeq.
 type GetRecordsSeqParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetRehearsalsParams defines parameters for GetRehearsals.
 type GetRehearsalsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostRehearsalsParams defines parameters for PostRehearsals.
 type PostRehearsalsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // DeleteRehearsalsIDParams defines parameters for DeleteRehearsalsID.
 type DeleteRehearsalsIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetRehearsalsIDParams defines parameters for GetRehearsalsID.
 type GetRehearsalsIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetRehearsalsIDEventsParams defines parameters for GetRehearsalsIDEvents.
 type GetRehearsalsIDEventsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetRequestsParams defines parameters for GetRequests.
 type GetRequestsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// State only in this state
+	// State filter by state
 	State *string `form:"state,omitempty" json:"state,omitempty"`
 }
 
 // PostRequestsParams defines parameters for PostRequests.
 type PostRequestsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetRequestsIDParams defines parameters for GetRequestsID.
 type GetRequestsIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PutRequestsIDParams defines parameters for PutRequestsID.
 type PutRequestsIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostRequestsIDApproveParams defines parameters for PostRequestsIDApprove.
 type PostRequestsIDApproveParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetRequestsIDDiffParams defines parameters for GetRequestsIDDiff.
 type GetRequestsIDDiffParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostRequestsIDPublishParams defines parameters for PostRequestsIDPublish.
 type PostRequestsIDPublishParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostRequestsIDRejectParams defines parameters for PostRequestsIDReject.
 type PostRequestsIDRejectParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostRequestsIDSubmitParams defines parameters for PostRequestsIDSubmit.
 type PostRequestsIDSubmitParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostRequestsIDWithdrawParams defines parameters for PostRequestsIDWithdraw.
 type PostRequestsIDWithdrawParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetRulesParams defines parameters for GetRules.
 type GetRulesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteRulesNameParams defines parameters for DeleteRulesName.
 type DeleteRulesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetRulesNameParams defines parameters for GetRulesName.
 type GetRulesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetSchemasParams defines parameters for GetSchemas.
 type GetSchemasParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteSchemasNameParams defines parameters for DeleteSchemasName.
 type DeleteSchemasNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetSchemasNameParams defines parameters for GetSchemasName.
 type GetSchemasNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetSealParams defines parameters for GetSeal.
 type GetSealParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSealKeysParams defines parameters for PostSealKeys.
 type PostSealKeysParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // DeleteSealKeysIDParams defines parameters for DeleteSealKeysID.
 type DeleteSealKeysIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostSealRenewalParams defines parameters for PostSealRenewal.
 type PostSealRenewalParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetSearchParams defines parameters for GetSearch.
 type GetSearchParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Search words, all of which stand in what is found
+	// Search search terms. A result must contain all of them
 	Search *string `form:"search,omitempty" json:"search,omitempty"`
 
-	// Limit of each kind
+	// Limit the maximum number of results per kind
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteSessionParams defines parameters for DeleteSession.
 type DeleteSessionParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetSessionParams defines parameters for GetSession.
 type GetSessionParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSessionParams defines parameters for PostSession.
 type PostSessionParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSessionCodesParams defines parameters for PostSessionCodes.
 type PostSessionCodesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostSessionContinueParams defines parameters for PostSessionContinue.
 type PostSessionContinueParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSessionTicketsParams defines parameters for PostSessionTickets.
 type PostSessionTicketsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetSignInParams defines parameters for GetSignIn.
 type GetSignInParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSignInParams defines parameters for PostSignIn.
 type PostSignInParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetSourcesParams defines parameters for GetSources.
 type GetSourcesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // DeleteSourcesNameParams defines parameters for DeleteSourcesName.
 type DeleteSourcesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetSourcesNameParams defines parameters for GetSourcesName.
 type GetSourcesNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // PostSourcesNameSyncParams defines parameters for PostSourcesNameSync.
 type PostSourcesNameSyncParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prune also remove when most of the source is gone at once
+	// Prune prune resources even if most of the source was removed at once
 	Prune *bool `form:"prune,omitempty" json:"prune,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetTeamsParams defines parameters for GetTeams.
 type GetTeamsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // DeleteTeamsNameParams defines parameters for DeleteTeamsName.
 type DeleteTeamsNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
+	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
-	// IfMatch the `ETag` that must still hold, as `"7"`; 412 when it does not
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*`: it must not exist yet
+	// IfNoneMatch `*` requires that the resource does not exist yet.
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetTeamsNameParams defines parameters for GetTeamsName.
 type GetTeamsNameParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // GetTeamsNameQuotasParams defines parameters for GetTeamsNameQuotas.
 type GetTeamsNameQuotasParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// At as central knew it after the record of this sequence: a replay
+	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
 // PostTeamsNameValidateParams defines parameters for PostTeamsNameValidate.
 type PostTeamsNameValidateParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostThawParams defines parameters for PostThaw.
 type PostThawParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetTokensParams defines parameters for GetTokens.
 type GetTokensParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next` of the page before
+	// Cursor the `next` value of the previous page
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostTokensParams defines parameters for PostTokens.
 type PostTokensParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // DeleteTokensIDParams defines parameters for DeleteTokensID.
 type DeleteTokensIDParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // PostValidateDependenciesParams defines parameters for PostValidateDependencies.
 type PostValidateDependenciesParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IdempotencyKey makes a repeated write one write, for 24 hours
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetWhoamiParams defines parameters for GetWhoami.
 type GetWhoamiParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
 	// About an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`
@@ -9084,37 +9455,37 @@ type GetWhoamiParams struct {
 
 // GetDocsReferenceErrorsPageParams defines parameters for GetDocsReferenceErrorsPage.
 type GetDocsReferenceErrorsPageParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetHealthParams defines parameters for GetHealth.
 type GetHealthParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetHealthReadyParams defines parameters for GetHealthReady.
 type GetHealthReadyParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
 // GetMetricsParams defines parameters for GetMetrics.
 type GetMetricsParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
-	// Fresh read behind a fenced barrier: linearizable
+	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 }
 
@@ -10370,324 +10741,324 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // The interface specification for the client above.
 type ClientInterface interface {
 
-	// GetActors All actors, by address
+	// GetActors List actors, sorted by address
 	//
 	// Corresponds with GET /api/v1/actors (the `GetActors` operationId).
 	GetActors(ctx context.Context, params *GetActorsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetActorsAddress One actor with its state and its machine, now or after any record
+	// GetActorsAddress Get an actor with its state and statechart, now or at a past record
 	//
 	// Corresponds with GET /api/v1/actors/{address} (the `GetActorsAddress` operationId).
 	GetActorsAddress(ctx context.Context, address string, params *GetActorsAddressParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetActorsAddressEvents What the journal tells of one actor, newest first; a page may be short and still have a next
+	// GetActorsAddressEvents List the journal history of an actor, newest first. A short page can still have a next page
 	//
 	// Corresponds with GET /api/v1/actors/{address}/events (the `GetActorsAddressEvents` operationId).
 	GetActorsAddressEvents(ctx context.Context, address string, params *GetActorsAddressEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAdminAuditNamespace Who changed what at a path and below it, with the values before and after; newest first
+	// GetAdminAuditNamespace List changes at and below a path, with their authors and old and new values, newest first
 	//
 	// Corresponds with GET /api/v1/admin/audit/{namespace} (the `GetAdminAuditNamespace` operationId).
 	GetAdminAuditNamespace(ctx context.Context, namespace string, params *GetAdminAuditNamespaceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAdminRollbackWithBody Bring back what a ConfigSet had: a new version, rolled out like any other
+	// PostAdminRollbackWithBody Restore an earlier version of a ConfigSet as a new version, and roll it out
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/admin/rollback (the `PostAdminRollback` operationId).
 	PostAdminRollbackWithBody(ctx context.Context, params *PostAdminRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAdminRollback Bring back what a ConfigSet had: a new version, rolled out like any other
+	// PostAdminRollback Restore an earlier version of a ConfigSet as a new version, and roll it out
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/admin/rollback (the `PostAdminRollback` operationId).
 	PostAdminRollback(ctx context.Context, params *PostAdminRollbackParams, body PostAdminRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAdminStatus Health of the cluster, and who leads it
+	// GetAdminStatus Get the cluster health and the current leader
 	//
 	// Corresponds with GET /api/v1/admin/status (the `GetAdminStatus` operationId).
 	GetAdminStatus(ctx context.Context, params *GetAdminStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAlerts Alerts, the newest first
+	// GetAlerts List alerts, newest first
 	//
 	// Corresponds with GET /api/v1/alerts (the `GetAlerts` operationId).
 	GetAlerts(ctx context.Context, params *GetAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAlertsTest Send a test to each receiver of alerts, and tell what each answered
+	// PostAlertsTest Send a test notification to each alert receiver and return the results
 	//
 	// Corresponds with POST /api/v1/alerts/test (the `PostAlertsTest` operationId).
 	PostAlertsTest(ctx context.Context, params *PostAlertsTestParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAnalyticsAnomalies What was found out of the ordinary, the newest first
+	// GetAnalyticsAnomalies List detected anomalies, newest first
 	//
 	// Corresponds with GET /api/v1/analytics/anomalies (the `GetAnalyticsAnomalies` operationId).
 	GetAnalyticsAnomalies(ctx context.Context, params *GetAnalyticsAnomaliesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAnalyticsNodes Every node as it is now
+	// GetAnalyticsNodes List the current health of all nodes
 	//
 	// Corresponds with GET /api/v1/analytics/nodes (the `GetAnalyticsNodes` operationId).
 	GetAnalyticsNodes(ctx context.Context, params *GetAnalyticsNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAnalyticsPlatforms Where nodes stand: cloud or on-premises, with their nodes counted
+	// GetAnalyticsPlatforms Count nodes by environment: cloud or on-premises
 	//
 	// Corresponds with GET /api/v1/analytics/platforms (the `GetAnalyticsPlatforms` operationId).
 	GetAnalyticsPlatforms(ctx context.Context, params *GetAnalyticsPlatformsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAnalyticsVersions Versions of agents, with their nodes counted
+	// GetAnalyticsVersions Count nodes by agent version
 	//
 	// Corresponds with GET /api/v1/analytics/versions (the `GetAnalyticsVersions` operationId).
 	GetAnalyticsVersions(ctx context.Context, params *GetAnalyticsVersionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostApplyWithBody Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApplyWithBody Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApplyWithBody(ctx context.Context, params *PostApplyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostApply Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApply Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApply(ctx context.Context, params *PostApplyParams, body PostApplyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostApplyWithApplicationVndKonorSourcesPlusJSONBody Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApplyWithApplicationVndKonorSourcesPlusJSONBody Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type.
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApplyWithApplicationVndKonorSourcesPlusJSONBody(ctx context.Context, params *PostApplyParams, body PostApplyApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetApps Applications from Git on all servers
+	// GetApps List the Git-deployed applications on all servers
 	//
 	// Corresponds with GET /api/v1/apps (the `GetApps` operationId).
 	GetApps(ctx context.Context, params *GetAppsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAppsNodeName One application on one server
+	// GetAppsNodeName Get an application on a server
 	//
 	// Corresponds with GET /api/v1/apps/{node}/{name} (the `GetAppsNodeName` operationId).
 	GetAppsNodeName(ctx context.Context, node string, name string, params *GetAppsNodeNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAppsNodeNameRetry Try content again that did not become healthy
+	// PostAppsNodeNameRetry Retry a release that did not become healthy
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/retry (the `PostAppsNodeNameRetry` operationId).
 	PostAppsNodeNameRetry(ctx context.Context, node string, name string, params *PostAppsNodeNameRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAppsNodeNameRollbackWithBody Go back to a release that was healthy, and stay there
+	// PostAppsNodeNameRollbackWithBody Roll an application back to a healthy release and pin it
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/rollback (the `PostAppsNodeNameRollback` operationId).
 	PostAppsNodeNameRollbackWithBody(ctx context.Context, node string, name string, params *PostAppsNodeNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAppsNodeNameRollback Go back to a release that was healthy, and stay there
+	// PostAppsNodeNameRollback Roll an application back to a healthy release and pin it
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/rollback (the `PostAppsNodeNameRollback` operationId).
 	PostAppsNodeNameRollback(ctx context.Context, node string, name string, params *PostAppsNodeNameRollbackParams, body PostAppsNodeNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostAppsNodeNameUnpin Follow the repository again
+	// PostAppsNodeNameUnpin Unpin an application so that it follows the repository again
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/unpin (the `PostAppsNodeNameUnpin` operationId).
 	PostAppsNodeNameUnpin(ctx context.Context, node string, name string, params *PostAppsNodeNameUnpinParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAudit Who did what, newest first
+	// GetAudit List audit log entries, newest first
 	//
 	// Corresponds with GET /api/v1/audit (the `GetAudit` operationId).
 	GetAudit(ctx context.Context, params *GetAuditParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetCatalog The offers that the caller's teams may order
+	// GetCatalog List the offers that the caller's teams may deploy
 	//
 	// Corresponds with GET /api/v1/catalog (the `GetCatalog` operationId).
 	GetCatalog(ctx context.Context, params *GetCatalogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetCatalogName One offer, with its form
+	// GetCatalogName Get an offer with its form
 	//
 	// Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 	GetCatalogName(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRollbackWithBody Take this version back from all that upgrades brought it to, each through its gate
+	// PostCatalogNameRollbackWithBody Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
 	PostCatalogNameRollbackWithBody(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRollback Take this version back from all that upgrades brought it to, each through its gate
+	// PostCatalogNameRollback Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
 	PostCatalogNameRollback(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetCatalogNameRollout The upgrade of an offer's deployments: its waves, and who is behind
+	// GetCatalogNameRollout Get the upgrade of an offer, with its waves and outdated deployments
 	//
 	// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
 	GetCatalogNameRollout(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutAbortWithBody Give the upgrade up: what it has moved goes back, each through its gate
+	// PostCatalogNameRolloutAbortWithBody Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
 	PostCatalogNameRolloutAbortWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutAbort Give the upgrade up: what it has moved goes back, each through its gate
+	// PostCatalogNameRolloutAbort Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
 	PostCatalogNameRolloutAbort(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutPauseWithBody Place no further order; those that are placed go on
+	// PostCatalogNameRolloutPauseWithBody Pause the upgrade. Operations that have started continue
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
 	PostCatalogNameRolloutPauseWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutPause Place no further order; those that are placed go on
+	// PostCatalogNameRolloutPause Pause the upgrade. Operations that have started continue
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
 	PostCatalogNameRolloutPause(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutPromoteWithBody Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	// PostCatalogNameRolloutPromoteWithBody Start the next wave, or continue without the blocked deployments. This does not approve any plan
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
 	PostCatalogNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutPromote Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	// PostCatalogNameRolloutPromote Start the next wave, or continue without the blocked deployments. This does not approve any plan
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
 	PostCatalogNameRolloutPromote(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutResumeWithBody Go on with a paused upgrade
+	// PostCatalogNameRolloutResumeWithBody Resume a paused upgrade
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
 	PostCatalogNameRolloutResumeWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutResume Go on with a paused upgrade
+	// PostCatalogNameRolloutResume Resume a paused upgrade
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
 	PostCatalogNameRolloutResume(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutRetryWithBody Upgrade again those that are still behind
+	// PostCatalogNameRolloutRetryWithBody Retry the upgrade for the deployments that are still outdated
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
 	PostCatalogNameRolloutRetryWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutRetry Upgrade again those that are still behind
+	// PostCatalogNameRolloutRetry Retry the upgrade for the deployments that are still outdated
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
 	PostCatalogNameRolloutRetry(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutStartWithBody Bring the offer's newest version to its deployments, in waves
+	// PostCatalogNameRolloutStartWithBody Upgrade an offer's deployments to its latest version, in waves
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
 	PostCatalogNameRolloutStartWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCatalogNameRolloutStart Bring the offer's newest version to its deployments, in waves
+	// PostCatalogNameRolloutStart Upgrade an offer's deployments to its latest version, in waves
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
 	PostCatalogNameRolloutStart(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetCentrals The centrals of this cluster: who leads, who follows, how far behind
+	// GetCentrals List the centrals with their roles and replication lag
 	//
 	// Corresponds with GET /api/v1/centrals (the `GetCentrals` operationId).
 	GetCentrals(ctx context.Context, params *GetCentralsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCentralsAnnounceWithBody Tell agents where central is about to move; no address takes that back
+	// PostCentralsAnnounceWithBody Announce central's future addresses to agents. An empty list withdraws the announcement
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/centrals/announce (the `PostCentralsAnnounce` operationId).
 	PostCentralsAnnounceWithBody(ctx context.Context, params *PostCentralsAnnounceParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCentralsAnnounce Tell agents where central is about to move; no address takes that back
+	// PostCentralsAnnounce Announce central's future addresses to agents. An empty list withdraws the announcement
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/centrals/announce (the `PostCentralsAnnounce` operationId).
 	PostCentralsAnnounce(ctx context.Context, params *PostCentralsAnnounceParams, body PostCentralsAnnounceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCentralsHandOverWithBody Give the lead to another central; answered when that one leads
+	// PostCentralsHandOverWithBody Hand leadership over to another central, and wait until it is the leader
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/centrals/hand-over (the `PostCentralsHandOver` operationId).
 	PostCentralsHandOverWithBody(ctx context.Context, params *PostCentralsHandOverParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostCentralsHandOver Give the lead to another central; answered when that one leads
+	// PostCentralsHandOver Hand leadership over to another central, and wait until it is the leader
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/centrals/hand-over (the `PostCentralsHandOver` operationId).
 	PostCentralsHandOver(ctx context.Context, params *PostCentralsHandOverParams, body PostCentralsHandOverJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetChecks Every Check
+	// GetChecks List checks
 	//
 	// Corresponds with GET /api/v1/checks (the `GetChecks` operationId).
 	GetChecks(ctx context.Context, params *GetChecksParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteChecksName Delete a Check
+	// DeleteChecksName Delete one Check
 	//
 	// Corresponds with DELETE /api/v1/checks/{name} (the `DeleteChecksName` operationId).
 	DeleteChecksName(ctx context.Context, name string, params *DeleteChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetChecksName One Check
+	// GetChecksName Get one Check
 	//
 	// Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 	GetChecksName(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetConfig All ConfigSets
+	// GetConfig List ConfigSets
 	//
 	// Corresponds with GET /api/v1/config (the `GetConfig` operationId).
 	GetConfig(ctx context.Context, params *GetConfigParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetConfigList All ConfigSets
+	// GetConfigList List ConfigSets
 	//
 	// Corresponds with GET /api/v1/config/ (the `GetConfigList` operationId).
 	GetConfigList(ctx context.Context, params *GetConfigListParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteConfigPathList Remove a whole ConfigSet that no group lists
+	// DeleteConfigPathList Delete a ConfigSet that no group uses
 	//
 	// Corresponds with DELETE /api/v1/config/{path}/ (the `DeleteConfigPathList` operationId).
 	DeleteConfigPathList(ctx context.Context, path string, params *DeleteConfigPathListParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetConfigPathList The declared head of a path, or with `recursive` the ConfigSets at and below it
+	// GetConfigPathList Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path
 	//
 	// Corresponds with GET /api/v1/config/{path}/ (the `GetConfigPathList` operationId).
 	GetConfigPathList(ctx context.Context, path string, params *GetConfigPathListParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PatchConfigPathListWithBody Set and remove several keys of a path in one job; `If-Match` is the version of the path
+	// PatchConfigPathListWithBody Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /api/v1/config/{path}/ (the `PatchConfigPathList` operationId).
 	PatchConfigPathListWithBody(ctx context.Context, path string, params *PatchConfigPathListParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PatchConfigPathList Set and remove several keys of a path in one job; `If-Match` is the version of the path
+	// PatchConfigPathList Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -10699,7 +11070,7 @@ type ClientInterface interface {
 	// Corresponds with DELETE /api/v1/config/{path}/{key} (the `DeleteConfigPathKey` operationId).
 	DeleteConfigPathKey(ctx context.Context, path string, key string, params *DeleteConfigPathKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetConfigPathKey One key of the declared head, or of `version`
+	// GetConfigPathKey Get one key from the head version, or from `version`
 	//
 	// Corresponds with GET /api/v1/config/{path}/{key} (the `GetConfigPathKey` operationId).
 	GetConfigPathKey(ctx context.Context, path string, key string, params *GetConfigPathKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -10718,215 +11089,215 @@ type ClientInterface interface {
 	// Corresponds with PUT /api/v1/config/{path}/{key} (the `PutConfigPathKey` operationId).
 	PutConfigPathKey(ctx context.Context, path string, key string, params *PutConfigPathKeyParams, body PutConfigPathKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDependencies Which deployment refers to which, in the order of making
+	// GetDependencies Get the dependency graph of deployments, in creation order
 	//
 	// Corresponds with GET /api/v1/dependencies (the `GetDependencies` operationId).
 	GetDependencies(ctx context.Context, params *GetDependenciesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDependenciesGraph Which deployment refers to which, in the order of making
+	// GetDependenciesGraph Get the dependency graph of deployments, in creation order
 	//
 	// Corresponds with GET /api/v1/dependencies/graph (the `GetDependenciesGraph` operationId).
 	GetDependenciesGraph(ctx context.Context, params *GetDependenciesGraphParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeployWithBody Order an offer at a path, or change that order
+	// PostDeployWithBody Create or update a deployment
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeployWithBody(ctx context.Context, params *PostDeployParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploy Order an offer at a path, or change that order
+	// PostDeploy Create or update a deployment
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeploy(ctx context.Context, params *PostDeployParams, body PostDeployJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeployPreviewWithBody Show the plan of an order; nothing is changed
+	// PostDeployPreviewWithBody Preview the plan for a deployment without changing anything
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
 	PostDeployPreviewWithBody(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeployPreview Show the plan of an order; nothing is changed
+	// PostDeployPreview Preview the plan for a deployment without changing anything
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
 	PostDeployPreview(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDeployments Deployments, and how many there are in each state
+	// GetDeployments List deployments, with counts by state
 	//
 	// Corresponds with GET /api/v1/deployments (the `GetDeployments` operationId).
 	GetDeployments(ctx context.Context, params *GetDeploymentsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteDeploymentsPath Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone
+	// DeleteDeploymentsPath Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes
 	//
 	// Corresponds with DELETE /api/v1/deployments/{path} (the `DeleteDeploymentsPath` operationId).
 	DeleteDeploymentsPath(ctx context.Context, path string, params *DeleteDeploymentsPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDeploymentsPath One deployment
+	// GetDeploymentsPath Get a deployment
 	//
 	// Corresponds with GET /api/v1/deployments/{path} (the `GetDeploymentsPath` operationId).
 	GetDeploymentsPath(ctx context.Context, path string, params *GetDeploymentsPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRollbackWithBody Order what ran before; its plan passes the gate
+	// PostDeploymentsPathRollbackWithBody Roll back to the previous configuration. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollback (the `PostDeploymentsPathRollback` operationId).
 	PostDeploymentsPathRollbackWithBody(ctx context.Context, path string, params *PostDeploymentsPathRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRollback Order what ran before; its plan passes the gate
+	// PostDeploymentsPathRollback Roll back to the previous configuration. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollback (the `PostDeploymentsPathRollback` operationId).
 	PostDeploymentsPathRollback(ctx context.Context, path string, params *PostDeploymentsPathRollbackParams, body PostDeploymentsPathRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutAbortWithBody End what is ordered; an apply that has begun is stopped
+	// PostDeploymentsPathRolloutAbortWithBody Abort the current operation, and stop a running apply
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/abort (the `PostDeploymentsPathRolloutAbort` operationId).
 	PostDeploymentsPathRolloutAbortWithBody(ctx context.Context, path string, params *PostDeploymentsPathRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutAbort End what is ordered; an apply that has begun is stopped
+	// PostDeploymentsPathRolloutAbort Abort the current operation, and stop a running apply
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/abort (the `PostDeploymentsPathRolloutAbort` operationId).
 	PostDeploymentsPathRolloutAbort(ctx context.Context, path string, params *PostDeploymentsPathRolloutAbortParams, body PostDeploymentsPathRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutPromoteWithBody Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+	// PostDeploymentsPathRolloutPromoteWithBody Approve the pending plan. In the state `unknown`, create a new plan
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/promote (the `PostDeploymentsPathRolloutPromote` operationId).
 	PostDeploymentsPathRolloutPromoteWithBody(ctx context.Context, path string, params *PostDeploymentsPathRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutPromote Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+	// PostDeploymentsPathRolloutPromote Approve the pending plan. In the state `unknown`, create a new plan
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/promote (the `PostDeploymentsPathRolloutPromote` operationId).
 	PostDeploymentsPathRolloutPromote(ctx context.Context, path string, params *PostDeploymentsPathRolloutPromoteParams, body PostDeploymentsPathRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutRetryWithBody Plan anew what is declared, and put drift right
+	// PostDeploymentsPathRolloutRetryWithBody Plan the deployment again and repair drift
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetryWithBody(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathRolloutRetry Plan anew what is declared, and put drift right
+	// PostDeploymentsPathRolloutRetry Plan the deployment again and repair drift
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetry(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, body PostDeploymentsPathRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+	// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePushWithBody(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDeploymentsPathStatePush Replace a deployment's engine state; needs the publisher role, and approvals apply
+	// PostDeploymentsPathStatePush Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePush(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiffWithBody What would change
+	// PostDiffWithBody Show what manifests would change
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithBody(ctx context.Context, params *PostDiffParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiff What would change
+	// PostDiff Show what manifests would change
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiff(ctx context.Context, params *PostDiffParams, body PostDiffJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiffWithApplicationVndKonorSourcesPlusJSONBody What would change
+	// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type.
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithApplicationVndKonorSourcesPlusJSONBody(ctx context.Context, params *PostDiffParams, body PostDiffApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetEnginePlansPath The newest plan of a deployment's engine
+	// GetEnginePlansPath Get the latest engine plan of a deployment
 	//
 	// Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 	GetEnginePlansPath(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetEngineStatesPath Read a deployment's engine state; needs the publisher role, and is audited
+	// GetEngineStatesPath Get a deployment's engine state. Requires the publisher role and is recorded in the audit log
 	//
 	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 	GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetEvents Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
+	// GetEvents Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`
 	//
 	// Corresponds with GET /api/v1/events (the `GetEvents` operationId).
 	GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetFleetDiff What nodes run that restored or copied data lacks: what taking over changes
+	// GetFleetDiff Preview a takeover: compare the revisions on the nodes with restored or copied data
 	//
 	// Corresponds with GET /api/v1/fleet/diff (the `GetFleetDiff` operationId).
 	GetFleetDiff(ctx context.Context, params *GetFleetDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetFreeze Whether the cluster is frozen
+	// GetFreeze Get the freeze status of the cluster
 	//
 	// Corresponds with GET /api/v1/freeze (the `GetFreeze` operationId).
 	GetFreeze(ctx context.Context, params *GetFreezeParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostFreeze Freeze: stop all new stages
+	// PostFreeze Freeze the cluster: pause all new rollouts
 	//
 	// Corresponds with POST /api/v1/freeze (the `PostFreeze` operationId).
 	PostFreeze(ctx context.Context, params *PostFreezeParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGitopsHistory The commits of deployments, newest first, also of deleted ones; from the audit
+	// GetGitopsHistory List deployment commits from the audit log, newest first. Includes deleted deployments
 	//
 	// Corresponds with GET /api/v1/gitops/history (the `GetGitopsHistory` operationId).
 	GetGitopsHistory(ctx context.Context, params *GetGitopsHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGitopsStatus All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last
+	// GetGitopsStatus List all sources, and the deployments that are delivered to Git with their last Argo CD status
 	//
 	// Corresponds with GET /api/v1/gitops/status (the `GetGitopsStatus` operationId).
 	GetGitopsStatus(ctx context.Context, params *GetGitopsStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGitopsSyncWithBody Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+	// PostGitopsSyncWithBody Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/gitops/sync (the `PostGitopsSync` operationId).
 	PostGitopsSyncWithBody(ctx context.Context, params *PostGitopsSyncParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGitopsSync Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+	// PostGitopsSync Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/gitops/sync (the `PostGitopsSync` operationId).
 	PostGitopsSync(ctx context.Context, params *PostGitopsSyncParams, body PostGitopsSyncJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGossip Members of gossip as central sees them, and how far its keys are
+	// GetGossip Get the gossip members and the key rotation status
 	//
 	// Corresponds with GET /api/v1/gossip (the `GetGossip` operationId).
 	GetGossip(ctx context.Context, params *GetGossipParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGossipRotation Rotate the group key of gossip; no member is dropped
+	// PostGossipRotation Rotate the gossip key without disconnecting members
 	//
 	// Corresponds with POST /api/v1/gossip/rotation (the `PostGossipRotation` operationId).
 	PostGossipRotation(ctx context.Context, params *PostGossipRotationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroups Groups
+	// GetGroups List groups
 	//
 	// Corresponds with GET /api/v1/groups (the `GetGroups` operationId).
 	GetGroups(ctx context.Context, params *GetGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -10936,66 +11307,73 @@ type ClientInterface interface {
 	// Corresponds with DELETE /api/v1/groups/{name} (the `DeleteGroupsName` operationId).
 	DeleteGroupsName(ctx context.Context, name string, params *DeleteGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsName One group: what it committed, what it rolls out, what it holds back
+	// GetGroupsName Get a group with its committed revision, rollout and held paths
 	//
 	// Corresponds with GET /api/v1/groups/{name} (the `GetGroupsName` operationId).
 	GetGroupsName(ctx context.Context, name string, params *GetGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameDiff What differs between two revisions
+	// GetGroupsNameDiff Compare two revisions
 	//
 	// Corresponds with GET /api/v1/groups/{name}/diff (the `GetGroupsNameDiff` operationId).
 	GetGroupsNameDiff(ctx context.Context, name string, params *GetGroupsNameDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameEffective The effective configuration, committed or of `revision`, and where each value comes from
+	// GetGroupsNameEffective Get the merged configuration of the committed revision or of `revision`, with the origin of each value
 	//
 	// Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 	GetGroupsNameEffective(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameNodes How far each node of the group is
+	// GetGroupsNameNodes List the nodes of a group with their rollout progress
 	//
 	// Corresponds with GET /api/v1/groups/{name}/nodes (the `GetGroupsNameNodes` operationId).
 	GetGroupsNameNodes(ctx context.Context, name string, params *GetGroupsNameNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameRevisions The revisions of a group, newest first
+	// GetGroupsNameRevisions List the revisions of a group, newest first
 	//
 	// Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 	GetGroupsNameRevisions(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameRevisionsRevisionCourse How the rollout of a revision went: waves, nodes, checks and decisions, with their times
+	// GetGroupsNameRevisionsRevisionCourse Get the rollout timeline of a revision: waves, nodes, checks and decisions
 	//
 	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
+	//
+	// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	GetGroupsNameRevisionsRevisionCourse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRollbackWithBody Roll back: a new revision that restores the pins of revision `to`, or of the one before
+	// GetGroupsNameRevisionsRevisionTimeline Get the rollout timeline of a revision: waves, nodes, checks and decisions
+	//
+	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/timeline (the `GetGroupsNameRevisionsRevisionTimeline` operationId).
+	GetGroupsNameRevisionsRevisionTimeline(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionTimelineParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostGroupsNameRollbackWithBody Roll back: create a revision that restores revision `to`, or the previous revision
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollback (the `PostGroupsNameRollback` operationId).
 	PostGroupsNameRollbackWithBody(ctx context.Context, name string, params *PostGroupsNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRollback Roll back: a new revision that restores the pins of revision `to`, or of the one before
+	// PostGroupsNameRollback Roll back: create a revision that restores revision `to`, or the previous revision
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollback (the `PostGroupsNameRollback` operationId).
 	PostGroupsNameRollback(ctx context.Context, name string, params *PostGroupsNameRollbackParams, body PostGroupsNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutAbort Abort the rollout: nodes go back to what is committed
+	// PostGroupsNameRolloutAbort Abort the rollout and return the nodes to the committed revision
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/abort (the `PostGroupsNameRolloutAbort` operationId).
 	PostGroupsNameRolloutAbort(ctx context.Context, name string, params *PostGroupsNameRolloutAbortParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutKeep Keep the running version after a rollback: declare it as the head of each held path
+	// PostGroupsNameRolloutKeep Accept a rollback: make the running version the head of each held path
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
 	PostGroupsNameRolloutKeep(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutPause Pause the rollout: no further node gets the candidate
+	// PostGroupsNameRolloutPause Pause the rollout, so that no more nodes receive the candidate
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPause(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+	// PostGroupsNameRolloutPromote Promote a rollout that is waiting for manual promotion
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
 	PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -11005,144 +11383,144 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/resume (the `PostGroupsNameRolloutResume` operationId).
 	PostGroupsNameRolloutResume(ctx context.Context, name string, params *PostGroupsNameRolloutResumeParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutRetry Retry what was rejected, quarantined or held back
+	// PostGroupsNameRolloutRetry Retry a rejected, quarantined or held change
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/retry (the `PostGroupsNameRolloutRetry` operationId).
 	PostGroupsNameRolloutRetry(ctx context.Context, name string, params *PostGroupsNameRolloutRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameTokensWithBody Create a subscription token; its secret is in this answer only
+	// PostGroupsNameTokensWithBody Create a join token for a group. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokensWithBody(ctx context.Context, name string, params *PostGroupsNameTokensParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameTokens Create a subscription token; its secret is in this answer only
+	// PostGroupsNameTokens Create a join token for a group. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokens(ctx context.Context, name string, params *PostGroupsNameTokensParams, body PostGroupsNameTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameUndo The revision whose content an undo would bring back now: `to` of a rollback
+	// GetGroupsNameUndo Get the revision that a rollback would restore by default
 	//
 	// Corresponds with GET /api/v1/groups/{name}/undo (the `GetGroupsNameUndo` operationId).
 	GetGroupsNameUndo(ctx context.Context, name string, params *GetGroupsNameUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHistoryPath The versions of a path, newest first
+	// GetHistoryPath List the versions of a ConfigSet, newest first
 	//
 	// Corresponds with GET /api/v1/history/{path} (the `GetHistoryPath` operationId).
 	GetHistoryPath(ctx context.Context, path string, params *GetHistoryPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHooksGit A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it
+	// PostHooksGit Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature
 	//
 	// Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 	PostHooksGit(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetJobs Jobs, newest first
+	// GetJobs List jobs, newest first
 	//
 	// Corresponds with GET /api/v1/jobs (the `GetJobs` operationId).
 	GetJobs(ctx context.Context, params *GetJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetJobsID One job
+	// GetJobsID Get a job
 	//
 	// Corresponds with GET /api/v1/jobs/{id} (the `GetJobsID` operationId).
 	GetJobsID(ctx context.Context, id string, params *GetJobsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostJobsIDCancelWithBody Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+	// PostJobsIDCancelWithBody Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/cancel (the `PostJobsIDCancel` operationId).
 	PostJobsIDCancelWithBody(ctx context.Context, id string, params *PostJobsIDCancelParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostJobsIDCancel Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+	// PostJobsIDCancel Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/cancel (the `PostJobsIDCancel` operationId).
 	PostJobsIDCancel(ctx context.Context, id string, params *PostJobsIDCancelParams, body PostJobsIDCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetJobsIDLog What the engines of a job said, without secrets; as SSE from the first line until the event `end`
+	// GetJobsIDLog Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event
 	//
 	// Corresponds with GET /api/v1/jobs/{id}/log (the `GetJobsIDLog` operationId).
 	GetJobsIDLog(ctx context.Context, id string, params *GetJobsIDLogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetJobsIDPlan The plan that the job runs
+	// GetJobsIDPlan Get the plan of a job
 	//
 	// Corresponds with GET /api/v1/jobs/{id}/plan (the `GetJobsIDPlan` operationId).
 	GetJobsIDPlan(ctx context.Context, id string, params *GetJobsIDPlanParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostJobsIDRetry Retry what is paused or failed
+	// PostJobsIDRetry Retry a paused or failed job
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetry(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetKeys API keys, never the keys themselves
+	// GetKeys List API keys, without their secrets
 	//
 	// Corresponds with GET /api/v1/keys (the `GetKeys` operationId).
 	GetKeys(ctx context.Context, params *GetKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostKeysWithBody Create an API key; it is in this answer only
+	// PostKeysWithBody Create an API key. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/keys (the `PostKeys` operationId).
 	PostKeysWithBody(ctx context.Context, params *PostKeysParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostKeys Create an API key; it is in this answer only
+	// PostKeys Create an API key. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/keys (the `PostKeys` operationId).
 	PostKeys(ctx context.Context, params *PostKeysParams, body PostKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostKeysRotation Replace the first key of the cluster, with which this is asked for; the new one is in this answer
+	// PostKeysRotation Rotate the root key. Call this with the current root key. The response contains the new one
 	//
 	// Corresponds with POST /api/v1/keys/rotation (the `PostKeysRotation` operationId).
 	PostKeysRotation(ctx context.Context, params *PostKeysRotationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteKeysID Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys
+	// DeleteKeysID Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys
 	//
 	// Corresponds with DELETE /api/v1/keys/{id} (the `DeleteKeysID` operationId).
 	DeleteKeysID(ctx context.Context, id string, params *DeleteKeysIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostKeysIDAllow Let `person/NAME` in again; browsers have to sign in anew
+	// PostKeysIDAllow Restore access for `person/NAME`. The user must sign in again
 	//
 	// Corresponds with POST /api/v1/keys/{id}/allow (the `PostKeysIDAllow` operationId).
 	PostKeysIDAllow(ctx context.Context, id string, params *PostKeysIDAllowParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetMoment The record that was the newest at a time: `?at=` with it shows what central knew then
+	// GetMoment Find the latest record at a point in time. Pass it as `?at=` to read the state at that time
 	//
 	// Corresponds with GET /api/v1/moment (the `GetMoment` operationId).
 	GetMoment(ctx context.Context, params *GetMomentParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNamespaces Every Namespace
+	// GetNamespaces List namespaces
 	//
 	// Corresponds with GET /api/v1/namespaces (the `GetNamespaces` operationId).
 	GetNamespaces(ctx context.Context, params *GetNamespacesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteNamespacesName Delete a Namespace
+	// DeleteNamespacesName Delete one Namespace
 	//
 	// Corresponds with DELETE /api/v1/namespaces/{name} (the `DeleteNamespacesName` operationId).
 	DeleteNamespacesName(ctx context.Context, name string, params *DeleteNamespacesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNamespacesName One Namespace
+	// GetNamespacesName Get one Namespace
 	//
 	// Corresponds with GET /api/v1/namespaces/{name} (the `GetNamespacesName` operationId).
 	GetNamespacesName(ctx context.Context, name string, params *GetNamespacesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNeeds What waits for a person or went wrong, the gravest first; one item for each cause
+	// GetNeeds List the problems that need attention, most severe first, with one item per cause
 	//
 	// Corresponds with GET /api/v1/needs (the `GetNeeds` operationId).
 	GetNeeds(ctx context.Context, params *GetNeedsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNodeMap The names of all nodes by a label, and by where each stands with the revision of its group
+	// GetNodeMap List all node names, grouped by a label and by rollout status
 	//
 	// Corresponds with GET /api/v1/node-map (the `GetNodeMap` operationId).
 	GetNodeMap(ctx context.Context, params *GetNodeMapParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNodes Nodes
+	// GetNodes List nodes
 	//
 	// Corresponds with GET /api/v1/nodes (the `GetNodes` operationId).
 	GetNodes(ctx context.Context, params *GetNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -11152,340 +11530,340 @@ type ClientInterface interface {
 	// Corresponds with DELETE /api/v1/nodes/{name} (the `DeleteNodesName` operationId).
 	DeleteNodesName(ctx context.Context, name string, params *DeleteNodesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNodesName One node
+	// GetNodesName Get a node
 	//
 	// Corresponds with GET /api/v1/nodes/{name} (the `GetNodesName` operationId).
 	GetNodesName(ctx context.Context, name string, params *GetNodesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodesNameDrain Drain: the node keeps what it runs and gets no further rollout
+	// PostNodesNameDrain Drain a node. It stays on its current revisions, and rollouts skip it
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 	PostNodesNameDrain(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodesNameForgetWithBody Stop waiting for an absent process, until it runs on this node again
+	// PostNodesNameForgetWithBody Stop waiting for a missing process until it runs on this node again
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
 	PostNodesNameForgetWithBody(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodesNameForget Stop waiting for an absent process, until it runs on this node again
+	// PostNodesNameForget Stop waiting for a missing process until it runs on this node again
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
 	PostNodesNameForget(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetNodesNameHealth How a node does, and did
+	// GetNodesNameHealth Get the current and past health of a node
 	//
 	// Corresponds with GET /api/v1/nodes/{name}/health (the `GetNodesNameHealth` operationId).
 	GetNodesNameHealth(ctx context.Context, name string, params *GetNodesNameHealthParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodesNameUndrain End a drain: the node gets what its groups committed meanwhile, and counts again
+	// PostNodesNameUndrain End a drain. The node receives the committed revisions and takes part in rollouts again
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/undrain (the `PostNodesNameUndrain` operationId).
 	PostNodesNameUndrain(ctx context.Context, name string, params *PostNodesNameUndrainParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOffers Every Offer
+	// GetOffers List offers
 	//
 	// Corresponds with GET /api/v1/offers (the `GetOffers` operationId).
 	GetOffers(ctx context.Context, params *GetOffersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteOffersName Delete a Offer
+	// DeleteOffersName Delete one Offer
 	//
 	// Corresponds with DELETE /api/v1/offers/{name} (the `DeleteOffersName` operationId).
 	DeleteOffersName(ctx context.Context, name string, params *DeleteOffersNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOffersName One Offer
+	// GetOffersName Get one Offer
 	//
 	// Corresponds with GET /api/v1/offers/{name} (the `GetOffersName` operationId).
 	GetOffersName(ctx context.Context, name string, params *GetOffersNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOpenapiJSON This document
+	// GetOpenapiJSON Get this OpenAPI document
 	//
 	// Corresponds with GET /api/v1/openapi.json (the `GetOpenapiJSON` operationId).
 	GetOpenapiJSON(ctx context.Context, params *GetOpenapiJSONParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOverview The rollouts and deployments that go on by themselves, and the rest in numbers
+	// GetOverview List the rollouts and deployments in progress, with counts for the rest
 	//
 	// Corresponds with GET /api/v1/overview (the `GetOverview` operationId).
 	GetOverview(ctx context.Context, params *GetOverviewParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPlanWithBody The compiled plan and its digest
+	// PostPlanWithBody Compile manifests into a plan, and return it with its digest
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlanWithBody(ctx context.Context, params *PostPlanParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPlan The compiled plan and its digest
+	// PostPlan Compile manifests into a plan, and return it with its digest
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlan(ctx context.Context, params *PostPlanParams, body PostPlanJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPlanWithApplicationVndKonorSourcesPlusJSONBody The compiled plan and its digest
+	// PostPlanWithApplicationVndKonorSourcesPlusJSONBody Compile manifests into a plan, and return it with its digest
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type.
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlanWithApplicationVndKonorSourcesPlusJSONBody(ctx context.Context, params *PostPlanParams, body PostPlanApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetPolicies Policies, built in and declared
+	// GetPolicies List built-in and custom policies
 	//
 	// Corresponds with GET /api/v1/policies (the `GetPolicies` operationId).
 	GetPolicies(ctx context.Context, params *GetPoliciesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPoliciesCheckWithBody Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheckWithBody Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheckWithBody(ctx context.Context, params *PostPoliciesCheckParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPoliciesCheck Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheck Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheck(ctx context.Context, params *PostPoliciesCheckParams, body PostPoliciesCheckJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type.
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody(ctx context.Context, params *PostPoliciesCheckParams, body PostPoliciesCheckApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeletePoliciesName Delete a declared policy
+	// DeletePoliciesName Delete a custom policy
 	//
 	// Corresponds with DELETE /api/v1/policies/{name} (the `DeletePoliciesName` operationId).
 	DeletePoliciesName(ctx context.Context, name string, params *DeletePoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetPoliciesName One policy with its machine
+	// GetPoliciesName Get a policy with its statechart
 	//
 	// Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 	GetPoliciesName(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetQuotas The namespaces that have a quota, and how much of it is used
+	// GetQuotas List the Namespaces that have a quota, with their usage
 	//
 	// Corresponds with GET /api/v1/quotas (the `GetQuotas` operationId).
 	GetQuotas(ctx context.Context, params *GetQuotasParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetQuotasPath The quota of one namespace
+	// GetQuotasPath Get the quota of a Namespace
 	//
 	// Corresponds with GET /api/v1/quotas/{path} (the `GetQuotasPath` operationId).
 	GetQuotasPath(ctx context.Context, path string, params *GetQuotasPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRecords The records around a sequence, the oldest first: each is a moment for `?at=`
+	// GetRecords List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`
 	//
 	// Corresponds with GET /api/v1/records (the `GetRecords` operationId).
 	GetRecords(ctx context.Context, params *GetRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRecordsSeq One record, with what its actors said to one another
+	// GetRecordsSeq Get a journal record with the messages between its actors
 	//
 	// Corresponds with GET /api/v1/records/{seq} (the `GetRecordsSeq` operationId).
 	GetRecordsSeq(ctx context.Context, seq int64, params *GetRecordsSeqParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRehearsals The caller's rehearsals that this central remembers, newest first
+	// GetRehearsals List the caller's recent rehearsals on this central, newest first
 	//
 	// Corresponds with GET /api/v1/rehearsals (the `GetRehearsals` operationId).
 	GetRehearsals(ctx context.Context, params *GetRehearsalsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRehearsalsWithBody Play manifests on a simulated copy of this cluster; nothing changes
+	// PostRehearsalsWithBody Rehearse manifests on a simulated copy of this cluster, without changing anything
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/rehearsals (the `PostRehearsals` operationId).
 	PostRehearsalsWithBody(ctx context.Context, params *PostRehearsalsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRehearsals Play manifests on a simulated copy of this cluster; nothing changes
+	// PostRehearsals Rehearse manifests on a simulated copy of this cluster, without changing anything
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/rehearsals (the `PostRehearsals` operationId).
 	PostRehearsals(ctx context.Context, params *PostRehearsalsParams, body PostRehearsalsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteRehearsalsID Cancel a rehearsal; its report is of the seeds that were played
+	// DeleteRehearsalsID Cancel a rehearsal. The report covers the completed seeds
 	//
 	// Corresponds with DELETE /api/v1/rehearsals/{id} (the `DeleteRehearsalsID` operationId).
 	DeleteRehearsalsID(ctx context.Context, id string, params *DeleteRehearsalsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRehearsalsID One rehearsal, with its report once it has ended
+	// GetRehearsalsID Get a rehearsal, with its report if it has finished
 	//
 	// Corresponds with GET /api/v1/rehearsals/{id} (the `GetRehearsalsID` operationId).
 	GetRehearsalsID(ctx context.Context, id string, params *GetRehearsalsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRehearsalsIDEvents Its progress as it is played (SSE): `progress`, and `ended` with the report
+	// GetRehearsalsIDEvents Stream the progress of a rehearsal (SSE). The final `ended` event contains the report
 	//
 	// Corresponds with GET /api/v1/rehearsals/{id}/events (the `GetRehearsalsIDEvents` operationId).
 	GetRehearsalsIDEvents(ctx context.Context, id string, params *GetRehearsalsIDEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRequests Requests, the newest first: your own, and those of what you may edit or publish
+	// GetRequests List your own change requests and those for resources that you may edit or publish, newest first
 	//
 	// Corresponds with GET /api/v1/requests (the `GetRequests` operationId).
 	GetRequests(ctx context.Context, params *GetRequestsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsWithBody Ask for a change; with `submit` it goes to its reviewers at once
+	// PostRequestsWithBody Create a change request. With `submit`, also submit it for review
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests (the `PostRequests` operationId).
 	PostRequestsWithBody(ctx context.Context, params *PostRequestsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequests Ask for a change; with `submit` it goes to its reviewers at once
+	// PostRequests Create a change request. With `submit`, also submit it for review
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests (the `PostRequests` operationId).
 	PostRequests(ctx context.Context, params *PostRequestsParams, body PostRequestsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRequestsID One request
+	// GetRequestsID Get a change request
 	//
 	// Corresponds with GET /api/v1/requests/{id} (the `GetRequestsID` operationId).
 	GetRequestsID(ctx context.Context, id string, params *GetRequestsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRequestsIDWithBody Write it anew: approvals of what it was are taken back
+	// PutRequestsIDWithBody Replace the content of a change request. This clears its approvals
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /api/v1/requests/{id} (the `PutRequestsID` operationId).
 	PutRequestsIDWithBody(ctx context.Context, id string, params *PutRequestsIDParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRequestsID Write it anew: approvals of what it was are taken back
+	// PutRequestsID Replace the content of a change request. This clears its approvals
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /api/v1/requests/{id} (the `PutRequestsID` operationId).
 	PutRequestsID(ctx context.Context, id string, params *PutRequestsIDParams, body PutRequestsIDJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDApproveWithBody Agree to its plan: nobody does who wrote a part of it
+	// PostRequestsIDApproveWithBody Approve the plan of a change request. Authors cannot approve it
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/approve (the `PostRequestsIDApprove` operationId).
 	PostRequestsIDApproveWithBody(ctx context.Context, id string, params *PostRequestsIDApproveParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDApprove Agree to its plan: nobody does who wrote a part of it
+	// PostRequestsIDApprove Approve the plan of a change request. Authors cannot approve it
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/approve (the `PostRequestsIDApprove` operationId).
 	PostRequestsIDApprove(ctx context.Context, id string, params *PostRequestsIDApproveParams, body PostRequestsIDApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRequestsIDDiff What publishing it now would change
+	// GetRequestsIDDiff Show what publishing the change request would change now
 	//
 	// Corresponds with GET /api/v1/requests/{id}/diff (the `GetRequestsIDDiff` operationId).
 	GetRequestsIDDiff(ctx context.Context, id string, params *GetRequestsIDDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDPublishWithBody Publish what is approved: a job like any other
+	// PostRequestsIDPublishWithBody Publish an approved change request as a job
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/publish (the `PostRequestsIDPublish` operationId).
 	PostRequestsIDPublishWithBody(ctx context.Context, id string, params *PostRequestsIDPublishParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDPublish Publish what is approved: a job like any other
+	// PostRequestsIDPublish Publish an approved change request as a job
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/publish (the `PostRequestsIDPublish` operationId).
 	PostRequestsIDPublish(ctx context.Context, id string, params *PostRequestsIDPublishParams, body PostRequestsIDPublishJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDRejectWithBody Send it back, with a reason
+	// PostRequestsIDRejectWithBody Reject a change request, with a reason
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/reject (the `PostRequestsIDReject` operationId).
 	PostRequestsIDRejectWithBody(ctx context.Context, id string, params *PostRequestsIDRejectParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDReject Send it back, with a reason
+	// PostRequestsIDReject Reject a change request, with a reason
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/reject (the `PostRequestsIDReject` operationId).
 	PostRequestsIDReject(ctx context.Context, id string, params *PostRequestsIDRejectParams, body PostRequestsIDRejectJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDSubmitWithBody Ask for reviews; a stale one is compiled anew
+	// PostRequestsIDSubmitWithBody Submit a change request for review. Central recompiles a stale request
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/submit (the `PostRequestsIDSubmit` operationId).
 	PostRequestsIDSubmitWithBody(ctx context.Context, id string, params *PostRequestsIDSubmitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDSubmit Ask for reviews; a stale one is compiled anew
+	// PostRequestsIDSubmit Submit a change request for review. Central recompiles a stale request
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/submit (the `PostRequestsIDSubmit` operationId).
 	PostRequestsIDSubmit(ctx context.Context, id string, params *PostRequestsIDSubmitParams, body PostRequestsIDSubmitJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDWithdrawWithBody Give it up
+	// PostRequestsIDWithdrawWithBody Withdraw a change request
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/withdraw (the `PostRequestsIDWithdraw` operationId).
 	PostRequestsIDWithdrawWithBody(ctx context.Context, id string, params *PostRequestsIDWithdrawParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostRequestsIDWithdraw Give it up
+	// PostRequestsIDWithdraw Withdraw a change request
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/requests/{id}/withdraw (the `PostRequestsIDWithdraw` operationId).
 	PostRequestsIDWithdraw(ctx context.Context, id string, params *PostRequestsIDWithdrawParams, body PostRequestsIDWithdrawJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRules Every Rule
+	// GetRules List rules
 	//
 	// Corresponds with GET /api/v1/rules (the `GetRules` operationId).
 	GetRules(ctx context.Context, params *GetRulesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteRulesName Delete a Rule
+	// DeleteRulesName Delete one Rule
 	//
 	// Corresponds with DELETE /api/v1/rules/{name} (the `DeleteRulesName` operationId).
 	DeleteRulesName(ctx context.Context, name string, params *DeleteRulesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRulesName One Rule
+	// GetRulesName Get one Rule
 	//
 	// Corresponds with GET /api/v1/rules/{name} (the `GetRulesName` operationId).
 	GetRulesName(ctx context.Context, name string, params *GetRulesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSchemas Every Schema
+	// GetSchemas List schemas
 	//
 	// Corresponds with GET /api/v1/schemas (the `GetSchemas` operationId).
 	GetSchemas(ctx context.Context, params *GetSchemasParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteSchemasName Delete a Schema
+	// DeleteSchemasName Delete one Schema
 	//
 	// Corresponds with DELETE /api/v1/schemas/{name} (the `DeleteSchemasName` operationId).
 	DeleteSchemasName(ctx context.Context, name string, params *DeleteSchemasNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSchemasName One Schema
+	// GetSchemasName Get one Schema
 	//
 	// Corresponds with GET /api/v1/schemas/{name} (the `GetSchemasName` operationId).
 	GetSchemasName(ctx context.Context, name string, params *GetSchemasNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSeal The keys that seal values
+	// GetSeal List the keys for sealed values
 	//
 	// Corresponds with GET /api/v1/seal (the `GetSeal` operationId).
 	GetSeal(ctx context.Context, params *GetSealParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSealKeys A new key, which seals values from then on
+	// PostSealKeys Create a key, and use it to seal new values
 	//
 	// Corresponds with POST /api/v1/seal/keys (the `PostSealKeys` operationId).
 	PostSealKeys(ctx context.Context, params *PostSealKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteSealKeysID Take a key away that no value in use needs: what it sealed in the history is lost
+	// DeleteSealKeysID Delete a key that no value in use needs. Historical values that it sealed become unreadable
 	//
 	// Corresponds with DELETE /api/v1/seal/keys/{id} (the `DeleteSealKeysID` operationId).
 	DeleteSealKeysID(ctx context.Context, id string, params *DeleteSealKeysIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSealRenewal Seal with the newest key what older ones sealed, and what its schema wants sealed
+	// PostSealRenewal Re-encrypt sealed values with the newest key, and seal the values that their schemas require
 	//
 	// Corresponds with POST /api/v1/seal/renewal (the `PostSealRenewal` operationId).
 	PostSealRenewal(ctx context.Context, params *PostSealRenewalParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSearch Find names, keys, values, people and jobs; values that are sealed or look secret are not searched
+	// GetSearch Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 	//
 	// Corresponds with GET /api/v1/search (the `GetSearch` operationId).
 	GetSearch(ctx context.Context, params *GetSearchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -11495,192 +11873,192 @@ type ClientInterface interface {
 	// Corresponds with DELETE /api/v1/session (the `DeleteSession` operationId).
 	DeleteSession(ctx context.Context, params *DeleteSessionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSession Who is signed in
+	// GetSession Get the current session
 	//
 	// Corresponds with GET /api/v1/session (the `GetSession` operationId).
 	GetSession(ctx context.Context, params *GetSessionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSessionWithBody Sign a browser in: sets a cookie
+	// PostSessionWithBody Sign in a browser and set a session cookie
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/session (the `PostSession` operationId).
 	PostSessionWithBody(ctx context.Context, params *PostSessionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSession Sign a browser in: sets a cookie
+	// PostSession Sign in a browser and set a session cookie
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/session (the `PostSession` operationId).
 	PostSession(ctx context.Context, params *PostSessionParams, body PostSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSessionCodes A code that signs one browser in for who asks, once, within ten minutes
+	// PostSessionCodes Create a single-use browser sign-in code for the caller, valid for 10 minutes
 	//
 	// Corresponds with POST /api/v1/session/codes (the `PostSessionCodes` operationId).
 	PostSessionCodes(ctx context.Context, params *PostSessionCodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSessionContinueWithBody Go on with a session that was begun at another central: sets the same cookie here
+	// PostSessionContinueWithBody Redeem a failover ticket and set the same session cookie on this central
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/session/continue (the `PostSessionContinue` operationId).
 	PostSessionContinueWithBody(ctx context.Context, params *PostSessionContinueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSessionContinue Go on with a session that was begun at another central: sets the same cookie here
+	// PostSessionContinue Redeem a failover ticket and set the same session cookie on this central
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/session/continue (the `PostSessionContinue` operationId).
 	PostSessionContinue(ctx context.Context, params *PostSessionContinueParams, body PostSessionContinueJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSessionTickets What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is
+	// PostSessionTickets Create a failover ticket that continues this session on another central, and list those centrals
 	//
 	// Corresponds with POST /api/v1/session/tickets (the `PostSessionTickets` operationId).
 	PostSessionTickets(ctx context.Context, params *PostSessionTicketsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSignIn Where people can sign in besides here
+	// GetSignIn Get the SSO identity provider, if one is configured
 	//
 	// Corresponds with GET /api/v1/sign-in (the `GetSignIn` operationId).
 	GetSignIn(ctx context.Context, params *GetSignInParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSignInWithBody The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+	// PostSignInWithBody Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/sign-in (the `PostSignIn` operationId).
 	PostSignInWithBody(ctx context.Context, params *PostSignInParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSignIn The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+	// PostSignIn Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/sign-in (the `PostSignIn` operationId).
 	PostSignIn(ctx context.Context, params *PostSignInParams, body PostSignInJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSources Sources, and what was last read from them; for callers who may see all of it
+	// GetSources List sources with their sync status. Includes only sources whose resources the caller can all view
 	//
 	// Corresponds with GET /api/v1/sources (the `GetSources` operationId).
 	GetSources(ctx context.Context, params *GetSourcesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteSourcesName Stop following a source; its documents stay, and can be edited by hand
+	// DeleteSourcesName Delete a source. Its resources remain and can be edited manually
 	//
 	// Corresponds with DELETE /api/v1/sources/{name} (the `DeleteSourcesName` operationId).
 	DeleteSourcesName(ctx context.Context, name string, params *DeleteSourcesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSourcesName One source
+	// GetSourcesName Get a source
 	//
 	// Corresponds with GET /api/v1/sources/{name} (the `GetSourcesName` operationId).
 	GetSourcesName(ctx context.Context, name string, params *GetSourcesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostSourcesNameSync Look at a source now, and wait; `source.status.state` says whether all was taken
+	// PostSourcesNameSync Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete
 	//
 	// Corresponds with POST /api/v1/sources/{name}/sync (the `PostSourcesNameSync` operationId).
 	PostSourcesNameSync(ctx context.Context, name string, params *PostSourcesNameSyncParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetTeams Every Team
+	// GetTeams List teams
 	//
 	// Corresponds with GET /api/v1/teams (the `GetTeams` operationId).
 	GetTeams(ctx context.Context, params *GetTeamsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteTeamsName Delete a Team
+	// DeleteTeamsName Delete one Team
 	//
 	// Corresponds with DELETE /api/v1/teams/{name} (the `DeleteTeamsName` operationId).
 	DeleteTeamsName(ctx context.Context, name string, params *DeleteTeamsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetTeamsName One Team
+	// GetTeamsName Get one Team
 	//
 	// Corresponds with GET /api/v1/teams/{name} (the `GetTeamsName` operationId).
 	GetTeamsName(ctx context.Context, name string, params *GetTeamsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetTeamsNameQuotas The quotas of the namespaces where a team may order, and of those above them
+	// GetTeamsNameQuotas List the quotas of the Namespaces where a team may deploy, and of their parents
 	//
 	// Corresponds with GET /api/v1/teams/{name}/quotas (the `GetTeamsNameQuotas` operationId).
 	GetTeamsNameQuotas(ctx context.Context, name string, params *GetTeamsNameQuotasParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostTeamsNameValidateWithBody All that would refuse these orders of a member of this team; nothing is changed
+	// PostTeamsNameValidateWithBody Validate deployments as a member of this team, without changing anything
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/teams/{name}/validate (the `PostTeamsNameValidate` operationId).
 	PostTeamsNameValidateWithBody(ctx context.Context, name string, params *PostTeamsNameValidateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostTeamsNameValidate All that would refuse these orders of a member of this team; nothing is changed
+	// PostTeamsNameValidate Validate deployments as a member of this team, without changing anything
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/teams/{name}/validate (the `PostTeamsNameValidate` operationId).
 	PostTeamsNameValidate(ctx context.Context, name string, params *PostTeamsNameValidateParams, body PostTeamsNameValidateJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostThaw End a freeze
+	// PostThaw Thaw the cluster
 	//
 	// Corresponds with POST /api/v1/thaw (the `PostThaw` operationId).
 	PostThaw(ctx context.Context, params *PostThawParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetTokens Tokens
+	// GetTokens List join tokens
 	//
 	// Corresponds with GET /api/v1/tokens (the `GetTokens` operationId).
 	GetTokens(ctx context.Context, params *GetTokensParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostTokensWithBody Create a token that binds labels, adds a group, or both; its secret is in this answer only
+	// PostTokensWithBody Create a join token for labels, a group, or both. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/tokens (the `PostTokens` operationId).
 	PostTokensWithBody(ctx context.Context, params *PostTokensParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostTokens Create a token that binds labels, adds a group, or both; its secret is in this answer only
+	// PostTokens Create a join token for labels, a group, or both. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/tokens (the `PostTokens` operationId).
 	PostTokens(ctx context.Context, params *PostTokensParams, body PostTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteTokensID Revoke a token
+	// DeleteTokensID Revoke a join token
 	//
 	// Corresponds with DELETE /api/v1/tokens/{id} (the `DeleteTokensID` operationId).
 	DeleteTokensID(ctx context.Context, id string, params *DeleteTokensIDParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostValidateDependenciesWithBody All that would refuse these orders; nothing is changed
+	// PostValidateDependenciesWithBody Validate deployments without changing anything
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/validate-dependencies (the `PostValidateDependencies` operationId).
 	PostValidateDependenciesWithBody(ctx context.Context, params *PostValidateDependenciesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostValidateDependencies All that would refuse these orders; nothing is changed
+	// PostValidateDependencies Validate deployments without changing anything
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/validate-dependencies (the `PostValidateDependencies` operationId).
 	PostValidateDependencies(ctx context.Context, params *PostValidateDependenciesParams, body PostValidateDependenciesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetWhoami Who this key speaks for, and what keeps them from something
+	// GetWhoami Get the caller's identity and permissions
 	//
 	// Corresponds with GET /api/v1/whoami (the `GetWhoami` operationId).
 	GetWhoami(ctx context.Context, params *GetWhoamiParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDocsReferenceErrorsPage What an error code means and what to do
+	// GetDocsReferenceErrorsPage Get the documentation of an error code
 	//
 	// Corresponds with GET /docs/reference/errors/{page} (the `GetDocsReferenceErrorsPage` operationId).
 	GetDocsReferenceErrorsPage(ctx context.Context, page string, params *GetDocsReferenceErrorsPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHealth Whether the process lives
+	// GetHealth Check liveness
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, params *GetHealthParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHealthReady Whether this central can serve, with a line for each check
+	// GetHealthReady Check readiness, with the result of each check
 	//
 	// Corresponds with GET /health/ready (the `GetHealthReady` operationId).
 	GetHealthReady(ctx context.Context, params *GetHealthReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetMetrics Metrics in the Prometheus text format
+	// GetMetrics Get metrics in the Prometheus text format
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, params *GetMetricsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
-// GetActors All actors, by address
+// GetActors List actors, sorted by address
 //
 // Corresponds with GET /api/v1/actors (the `GetActors` operationId).
 func (c *Client) GetActors(ctx context.Context, params *GetActorsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11695,7 +12073,7 @@ func (c *Client) GetActors(ctx context.Context, params *GetActorsParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetActorsAddress One actor with its state and its machine, now or after any record
+// GetActorsAddress Get an actor with its state and statechart, now or at a past record
 //
 // Corresponds with GET /api/v1/actors/{address} (the `GetActorsAddress` operationId).
 func (c *Client) GetActorsAddress(ctx context.Context, address string, params *GetActorsAddressParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11710,7 +12088,7 @@ func (c *Client) GetActorsAddress(ctx context.Context, address string, params *G
 	return c.Client.Do(req)
 }
 
-// GetActorsAddressEvents What the journal tells of one actor, newest first; a page may be short and still have a next
+// GetActorsAddressEvents List the journal history of an actor, newest first. A short page can still have a next page
 //
 // Corresponds with GET /api/v1/actors/{address}/events (the `GetActorsAddressEvents` operationId).
 func (c *Client) GetActorsAddressEvents(ctx context.Context, address string, params *GetActorsAddressEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11725,7 +12103,7 @@ func (c *Client) GetActorsAddressEvents(ctx context.Context, address string, par
 	return c.Client.Do(req)
 }
 
-// GetAdminAuditNamespace Who changed what at a path and below it, with the values before and after; newest first
+// GetAdminAuditNamespace List changes at and below a path, with their authors and old and new values, newest first
 //
 // Corresponds with GET /api/v1/admin/audit/{namespace} (the `GetAdminAuditNamespace` operationId).
 func (c *Client) GetAdminAuditNamespace(ctx context.Context, namespace string, params *GetAdminAuditNamespaceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11740,7 +12118,7 @@ func (c *Client) GetAdminAuditNamespace(ctx context.Context, namespace string, p
 	return c.Client.Do(req)
 }
 
-// PostAdminRollbackWithBody Bring back what a ConfigSet had: a new version, rolled out like any other
+// PostAdminRollbackWithBody Restore an earlier version of a ConfigSet as a new version, and roll it out
 //
 // Takes any type of body and a specified content type.
 //
@@ -11757,7 +12135,7 @@ func (c *Client) PostAdminRollbackWithBody(ctx context.Context, params *PostAdmi
 	return c.Client.Do(req)
 }
 
-// PostAdminRollback Bring back what a ConfigSet had: a new version, rolled out like any other
+// PostAdminRollback Restore an earlier version of a ConfigSet as a new version, and roll it out
 //
 // Takes a body of the `application/json` content type.
 //
@@ -11774,7 +12152,7 @@ func (c *Client) PostAdminRollback(ctx context.Context, params *PostAdminRollbac
 	return c.Client.Do(req)
 }
 
-// GetAdminStatus Health of the cluster, and who leads it
+// GetAdminStatus Get the cluster health and the current leader
 //
 // Corresponds with GET /api/v1/admin/status (the `GetAdminStatus` operationId).
 func (c *Client) GetAdminStatus(ctx context.Context, params *GetAdminStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11789,7 +12167,7 @@ func (c *Client) GetAdminStatus(ctx context.Context, params *GetAdminStatusParam
 	return c.Client.Do(req)
 }
 
-// GetAlerts Alerts, the newest first
+// GetAlerts List alerts, newest first
 //
 // Corresponds with GET /api/v1/alerts (the `GetAlerts` operationId).
 func (c *Client) GetAlerts(ctx context.Context, params *GetAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11804,7 +12182,7 @@ func (c *Client) GetAlerts(ctx context.Context, params *GetAlertsParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// PostAlertsTest Send a test to each receiver of alerts, and tell what each answered
+// PostAlertsTest Send a test notification to each alert receiver and return the results
 //
 // Corresponds with POST /api/v1/alerts/test (the `PostAlertsTest` operationId).
 func (c *Client) PostAlertsTest(ctx context.Context, params *PostAlertsTestParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11819,7 +12197,7 @@ func (c *Client) PostAlertsTest(ctx context.Context, params *PostAlertsTestParam
 	return c.Client.Do(req)
 }
 
-// GetAnalyticsAnomalies What was found out of the ordinary, the newest first
+// GetAnalyticsAnomalies List detected anomalies, newest first
 //
 // Corresponds with GET /api/v1/analytics/anomalies (the `GetAnalyticsAnomalies` operationId).
 func (c *Client) GetAnalyticsAnomalies(ctx context.Context, params *GetAnalyticsAnomaliesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11834,7 +12212,7 @@ func (c *Client) GetAnalyticsAnomalies(ctx context.Context, params *GetAnalytics
 	return c.Client.Do(req)
 }
 
-// GetAnalyticsNodes Every node as it is now
+// GetAnalyticsNodes List the current health of all nodes
 //
 // Corresponds with GET /api/v1/analytics/nodes (the `GetAnalyticsNodes` operationId).
 func (c *Client) GetAnalyticsNodes(ctx context.Context, params *GetAnalyticsNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11849,7 +12227,7 @@ func (c *Client) GetAnalyticsNodes(ctx context.Context, params *GetAnalyticsNode
 	return c.Client.Do(req)
 }
 
-// GetAnalyticsPlatforms Where nodes stand: cloud or on-premises, with their nodes counted
+// GetAnalyticsPlatforms Count nodes by environment: cloud or on-premises
 //
 // Corresponds with GET /api/v1/analytics/platforms (the `GetAnalyticsPlatforms` operationId).
 func (c *Client) GetAnalyticsPlatforms(ctx context.Context, params *GetAnalyticsPlatformsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11864,7 +12242,7 @@ func (c *Client) GetAnalyticsPlatforms(ctx context.Context, params *GetAnalytics
 	return c.Client.Do(req)
 }
 
-// GetAnalyticsVersions Versions of agents, with their nodes counted
+// GetAnalyticsVersions Count nodes by agent version
 //
 // Corresponds with GET /api/v1/analytics/versions (the `GetAnalyticsVersions` operationId).
 func (c *Client) GetAnalyticsVersions(ctx context.Context, params *GetAnalyticsVersionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11879,7 +12257,7 @@ func (c *Client) GetAnalyticsVersions(ctx context.Context, params *GetAnalyticsV
 	return c.Client.Do(req)
 }
 
-// PostApplyWithBody Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApplyWithBody Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes any type of body and a specified content type.
 //
@@ -11896,7 +12274,7 @@ func (c *Client) PostApplyWithBody(ctx context.Context, params *PostApplyParams,
 	return c.Client.Do(req)
 }
 
-// PostApply Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApply Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes a body of the `application/json` content type.
 //
@@ -11913,7 +12291,7 @@ func (c *Client) PostApply(ctx context.Context, params *PostApplyParams, body Po
 	return c.Client.Do(req)
 }
 
-// PostApplyWithApplicationVndKonorSourcesPlusJSONBody Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApplyWithApplicationVndKonorSourcesPlusJSONBody Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type.
 //
@@ -11930,7 +12308,7 @@ func (c *Client) PostApplyWithApplicationVndKonorSourcesPlusJSONBody(ctx context
 	return c.Client.Do(req)
 }
 
-// GetApps Applications from Git on all servers
+// GetApps List the Git-deployed applications on all servers
 //
 // Corresponds with GET /api/v1/apps (the `GetApps` operationId).
 func (c *Client) GetApps(ctx context.Context, params *GetAppsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11945,7 +12323,7 @@ func (c *Client) GetApps(ctx context.Context, params *GetAppsParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// GetAppsNodeName One application on one server
+// GetAppsNodeName Get an application on a server
 //
 // Corresponds with GET /api/v1/apps/{node}/{name} (the `GetAppsNodeName` operationId).
 func (c *Client) GetAppsNodeName(ctx context.Context, node string, name string, params *GetAppsNodeNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11960,7 +12338,7 @@ func (c *Client) GetAppsNodeName(ctx context.Context, node string, name string, 
 	return c.Client.Do(req)
 }
 
-// PostAppsNodeNameRetry Try content again that did not become healthy
+// PostAppsNodeNameRetry Retry a release that did not become healthy
 //
 // Corresponds with POST /api/v1/apps/{node}/{name}/retry (the `PostAppsNodeNameRetry` operationId).
 func (c *Client) PostAppsNodeNameRetry(ctx context.Context, node string, name string, params *PostAppsNodeNameRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11975,7 +12353,7 @@ func (c *Client) PostAppsNodeNameRetry(ctx context.Context, node string, name st
 	return c.Client.Do(req)
 }
 
-// PostAppsNodeNameRollbackWithBody Go back to a release that was healthy, and stay there
+// PostAppsNodeNameRollbackWithBody Roll an application back to a healthy release and pin it
 //
 // Takes any type of body and a specified content type.
 //
@@ -11992,7 +12370,7 @@ func (c *Client) PostAppsNodeNameRollbackWithBody(ctx context.Context, node stri
 	return c.Client.Do(req)
 }
 
-// PostAppsNodeNameRollback Go back to a release that was healthy, and stay there
+// PostAppsNodeNameRollback Roll an application back to a healthy release and pin it
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12009,7 +12387,7 @@ func (c *Client) PostAppsNodeNameRollback(ctx context.Context, node string, name
 	return c.Client.Do(req)
 }
 
-// PostAppsNodeNameUnpin Follow the repository again
+// PostAppsNodeNameUnpin Unpin an application so that it follows the repository again
 //
 // Corresponds with POST /api/v1/apps/{node}/{name}/unpin (the `PostAppsNodeNameUnpin` operationId).
 func (c *Client) PostAppsNodeNameUnpin(ctx context.Context, node string, name string, params *PostAppsNodeNameUnpinParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12024,7 +12402,7 @@ func (c *Client) PostAppsNodeNameUnpin(ctx context.Context, node string, name st
 	return c.Client.Do(req)
 }
 
-// GetAudit Who did what, newest first
+// GetAudit List audit log entries, newest first
 //
 // Corresponds with GET /api/v1/audit (the `GetAudit` operationId).
 func (c *Client) GetAudit(ctx context.Context, params *GetAuditParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12039,7 +12417,7 @@ func (c *Client) GetAudit(ctx context.Context, params *GetAuditParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// GetCatalog The offers that the caller's teams may order
+// GetCatalog List the offers that the caller's teams may deploy
 //
 // Corresponds with GET /api/v1/catalog (the `GetCatalog` operationId).
 func (c *Client) GetCatalog(ctx context.Context, params *GetCatalogParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12054,7 +12432,7 @@ func (c *Client) GetCatalog(ctx context.Context, params *GetCatalogParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetCatalogName One offer, with its form
+// GetCatalogName Get an offer with its form
 //
 // Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 func (c *Client) GetCatalogName(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12069,7 +12447,7 @@ func (c *Client) GetCatalogName(ctx context.Context, name string, params *GetCat
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRollbackWithBody Take this version back from all that upgrades brought it to, each through its gate
+// PostCatalogNameRollbackWithBody Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type.
 //
@@ -12086,7 +12464,7 @@ func (c *Client) PostCatalogNameRollbackWithBody(ctx context.Context, name strin
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRollback Take this version back from all that upgrades brought it to, each through its gate
+// PostCatalogNameRollback Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12103,7 +12481,7 @@ func (c *Client) PostCatalogNameRollback(ctx context.Context, name string, param
 	return c.Client.Do(req)
 }
 
-// GetCatalogNameRollout The upgrade of an offer's deployments: its waves, and who is behind
+// GetCatalogNameRollout Get the upgrade of an offer, with its waves and outdated deployments
 //
 // Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
 func (c *Client) GetCatalogNameRollout(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12118,7 +12496,7 @@ func (c *Client) GetCatalogNameRollout(ctx context.Context, name string, params 
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutAbortWithBody Give the upgrade up: what it has moved goes back, each through its gate
+// PostCatalogNameRolloutAbortWithBody Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type.
 //
@@ -12135,7 +12513,7 @@ func (c *Client) PostCatalogNameRolloutAbortWithBody(ctx context.Context, name s
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutAbort Give the upgrade up: what it has moved goes back, each through its gate
+// PostCatalogNameRolloutAbort Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12152,7 +12530,7 @@ func (c *Client) PostCatalogNameRolloutAbort(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutPauseWithBody Place no further order; those that are placed go on
+// PostCatalogNameRolloutPauseWithBody Pause the upgrade. Operations that have started continue
 //
 // Takes any type of body and a specified content type.
 //
@@ -12169,7 +12547,7 @@ func (c *Client) PostCatalogNameRolloutPauseWithBody(ctx context.Context, name s
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutPause Place no further order; those that are placed go on
+// PostCatalogNameRolloutPause Pause the upgrade. Operations that have started continue
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12186,7 +12564,7 @@ func (c *Client) PostCatalogNameRolloutPause(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutPromoteWithBody Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+// PostCatalogNameRolloutPromoteWithBody Start the next wave, or continue without the blocked deployments. This does not approve any plan
 //
 // Takes any type of body and a specified content type.
 //
@@ -12203,7 +12581,7 @@ func (c *Client) PostCatalogNameRolloutPromoteWithBody(ctx context.Context, name
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutPromote Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+// PostCatalogNameRolloutPromote Start the next wave, or continue without the blocked deployments. This does not approve any plan
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12220,7 +12598,7 @@ func (c *Client) PostCatalogNameRolloutPromote(ctx context.Context, name string,
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutResumeWithBody Go on with a paused upgrade
+// PostCatalogNameRolloutResumeWithBody Resume a paused upgrade
 //
 // Takes any type of body and a specified content type.
 //
@@ -12237,7 +12615,7 @@ func (c *Client) PostCatalogNameRolloutResumeWithBody(ctx context.Context, name 
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutResume Go on with a paused upgrade
+// PostCatalogNameRolloutResume Resume a paused upgrade
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12254,7 +12632,7 @@ func (c *Client) PostCatalogNameRolloutResume(ctx context.Context, name string, 
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutRetryWithBody Upgrade again those that are still behind
+// PostCatalogNameRolloutRetryWithBody Retry the upgrade for the deployments that are still outdated
 //
 // Takes any type of body and a specified content type.
 //
@@ -12271,7 +12649,7 @@ func (c *Client) PostCatalogNameRolloutRetryWithBody(ctx context.Context, name s
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutRetry Upgrade again those that are still behind
+// PostCatalogNameRolloutRetry Retry the upgrade for the deployments that are still outdated
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12288,7 +12666,7 @@ func (c *Client) PostCatalogNameRolloutRetry(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutStartWithBody Bring the offer's newest version to its deployments, in waves
+// PostCatalogNameRolloutStartWithBody Upgrade an offer's deployments to its latest version, in waves
 //
 // Takes any type of body and a specified content type.
 //
@@ -12305,7 +12683,7 @@ func (c *Client) PostCatalogNameRolloutStartWithBody(ctx context.Context, name s
 	return c.Client.Do(req)
 }
 
-// PostCatalogNameRolloutStart Bring the offer's newest version to its deployments, in waves
+// PostCatalogNameRolloutStart Upgrade an offer's deployments to its latest version, in waves
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12322,7 +12700,7 @@ func (c *Client) PostCatalogNameRolloutStart(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// GetCentrals The centrals of this cluster: who leads, who follows, how far behind
+// GetCentrals List the centrals with their roles and replication lag
 //
 // Corresponds with GET /api/v1/centrals (the `GetCentrals` operationId).
 func (c *Client) GetCentrals(ctx context.Context, params *GetCentralsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12337,7 +12715,7 @@ func (c *Client) GetCentrals(ctx context.Context, params *GetCentralsParams, req
 	return c.Client.Do(req)
 }
 
-// PostCentralsAnnounceWithBody Tell agents where central is about to move; no address takes that back
+// PostCentralsAnnounceWithBody Announce central's future addresses to agents. An empty list withdraws the announcement
 //
 // Takes any type of body and a specified content type.
 //
@@ -12354,7 +12732,7 @@ func (c *Client) PostCentralsAnnounceWithBody(ctx context.Context, params *PostC
 	return c.Client.Do(req)
 }
 
-// PostCentralsAnnounce Tell agents where central is about to move; no address takes that back
+// PostCentralsAnnounce Announce central's future addresses to agents. An empty list withdraws the announcement
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12371,7 +12749,7 @@ func (c *Client) PostCentralsAnnounce(ctx context.Context, params *PostCentralsA
 	return c.Client.Do(req)
 }
 
-// PostCentralsHandOverWithBody Give the lead to another central; answered when that one leads
+// PostCentralsHandOverWithBody Hand leadership over to another central, and wait until it is the leader
 //
 // Takes any type of body and a specified content type.
 //
@@ -12388,7 +12766,7 @@ func (c *Client) PostCentralsHandOverWithBody(ctx context.Context, params *PostC
 	return c.Client.Do(req)
 }
 
-// PostCentralsHandOver Give the lead to another central; answered when that one leads
+// PostCentralsHandOver Hand leadership over to another central, and wait until it is the leader
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12405,7 +12783,7 @@ func (c *Client) PostCentralsHandOver(ctx context.Context, params *PostCentralsH
 	return c.Client.Do(req)
 }
 
-// GetChecks Every Check
+// GetChecks List checks
 //
 // Corresponds with GET /api/v1/checks (the `GetChecks` operationId).
 func (c *Client) GetChecks(ctx context.Context, params *GetChecksParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12420,7 +12798,7 @@ func (c *Client) GetChecks(ctx context.Context, params *GetChecksParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// DeleteChecksName Delete a Check
+// DeleteChecksName Delete one Check
 //
 // Corresponds with DELETE /api/v1/checks/{name} (the `DeleteChecksName` operationId).
 func (c *Client) DeleteChecksName(ctx context.Context, name string, params *DeleteChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12435,7 +12813,7 @@ func (c *Client) DeleteChecksName(ctx context.Context, name string, params *Dele
 	return c.Client.Do(req)
 }
 
-// GetChecksName One Check
+// GetChecksName Get one Check
 //
 // Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 func (c *Client) GetChecksName(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12450,7 +12828,7 @@ func (c *Client) GetChecksName(ctx context.Context, name string, params *GetChec
 	return c.Client.Do(req)
 }
 
-// GetConfig All ConfigSets
+// GetConfig List ConfigSets
 //
 // Corresponds with GET /api/v1/config (the `GetConfig` operationId).
 func (c *Client) GetConfig(ctx context.Context, params *GetConfigParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12465,7 +12843,7 @@ func (c *Client) GetConfig(ctx context.Context, params *GetConfigParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetConfigList All ConfigSets
+// GetConfigList List ConfigSets
 //
 // Corresponds with GET /api/v1/config/ (the `GetConfigList` operationId).
 func (c *Client) GetConfigList(ctx context.Context, params *GetConfigListParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12480,7 +12858,7 @@ func (c *Client) GetConfigList(ctx context.Context, params *GetConfigListParams,
 	return c.Client.Do(req)
 }
 
-// DeleteConfigPathList Remove a whole ConfigSet that no group lists
+// DeleteConfigPathList Delete a ConfigSet that no group uses
 //
 // Corresponds with DELETE /api/v1/config/{path}/ (the `DeleteConfigPathList` operationId).
 func (c *Client) DeleteConfigPathList(ctx context.Context, path string, params *DeleteConfigPathListParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12495,7 +12873,7 @@ func (c *Client) DeleteConfigPathList(ctx context.Context, path string, params *
 	return c.Client.Do(req)
 }
 
-// GetConfigPathList The declared head of a path, or with `recursive` the ConfigSets at and below it
+// GetConfigPathList Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path
 //
 // Corresponds with GET /api/v1/config/{path}/ (the `GetConfigPathList` operationId).
 func (c *Client) GetConfigPathList(ctx context.Context, path string, params *GetConfigPathListParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12510,7 +12888,7 @@ func (c *Client) GetConfigPathList(ctx context.Context, path string, params *Get
 	return c.Client.Do(req)
 }
 
-// PatchConfigPathListWithBody Set and remove several keys of a path in one job; `If-Match` is the version of the path
+// PatchConfigPathListWithBody Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 //
 // Takes any type of body and a specified content type.
 //
@@ -12527,7 +12905,7 @@ func (c *Client) PatchConfigPathListWithBody(ctx context.Context, path string, p
 	return c.Client.Do(req)
 }
 
-// PatchConfigPathList Set and remove several keys of a path in one job; `If-Match` is the version of the path
+// PatchConfigPathList Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12559,7 +12937,7 @@ func (c *Client) DeleteConfigPathKey(ctx context.Context, path string, key strin
 	return c.Client.Do(req)
 }
 
-// GetConfigPathKey One key of the declared head, or of `version`
+// GetConfigPathKey Get one key from the head version, or from `version`
 //
 // Corresponds with GET /api/v1/config/{path}/{key} (the `GetConfigPathKey` operationId).
 func (c *Client) GetConfigPathKey(ctx context.Context, path string, key string, params *GetConfigPathKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12608,7 +12986,7 @@ func (c *Client) PutConfigPathKey(ctx context.Context, path string, key string, 
 	return c.Client.Do(req)
 }
 
-// GetDependencies Which deployment refers to which, in the order of making
+// GetDependencies Get the dependency graph of deployments, in creation order
 //
 // Corresponds with GET /api/v1/dependencies (the `GetDependencies` operationId).
 func (c *Client) GetDependencies(ctx context.Context, params *GetDependenciesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12623,7 +13001,7 @@ func (c *Client) GetDependencies(ctx context.Context, params *GetDependenciesPar
 	return c.Client.Do(req)
 }
 
-// GetDependenciesGraph Which deployment refers to which, in the order of making
+// GetDependenciesGraph Get the dependency graph of deployments, in creation order
 //
 // Corresponds with GET /api/v1/dependencies/graph (the `GetDependenciesGraph` operationId).
 func (c *Client) GetDependenciesGraph(ctx context.Context, params *GetDependenciesGraphParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12638,7 +13016,7 @@ func (c *Client) GetDependenciesGraph(ctx context.Context, params *GetDependenci
 	return c.Client.Do(req)
 }
 
-// PostDeployWithBody Order an offer at a path, or change that order
+// PostDeployWithBody Create or update a deployment
 //
 // Takes any type of body and a specified content type.
 //
@@ -12655,7 +13033,7 @@ func (c *Client) PostDeployWithBody(ctx context.Context, params *PostDeployParam
 	return c.Client.Do(req)
 }
 
-// PostDeploy Order an offer at a path, or change that order
+// PostDeploy Create or update a deployment
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12672,7 +13050,7 @@ func (c *Client) PostDeploy(ctx context.Context, params *PostDeployParams, body 
 	return c.Client.Do(req)
 }
 
-// PostDeployPreviewWithBody Show the plan of an order; nothing is changed
+// PostDeployPreviewWithBody Preview the plan for a deployment without changing anything
 //
 // Takes any type of body and a specified content type.
 //
@@ -12689,7 +13067,7 @@ func (c *Client) PostDeployPreviewWithBody(ctx context.Context, params *PostDepl
 	return c.Client.Do(req)
 }
 
-// PostDeployPreview Show the plan of an order; nothing is changed
+// PostDeployPreview Preview the plan for a deployment without changing anything
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12706,7 +13084,7 @@ func (c *Client) PostDeployPreview(ctx context.Context, params *PostDeployPrevie
 	return c.Client.Do(req)
 }
 
-// GetDeployments Deployments, and how many there are in each state
+// GetDeployments List deployments, with counts by state
 //
 // Corresponds with GET /api/v1/deployments (the `GetDeployments` operationId).
 func (c *Client) GetDeployments(ctx context.Context, params *GetDeploymentsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12721,7 +13099,7 @@ func (c *Client) GetDeployments(ctx context.Context, params *GetDeploymentsParam
 	return c.Client.Do(req)
 }
 
-// DeleteDeploymentsPath Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone
+// DeleteDeploymentsPath Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes
 //
 // Corresponds with DELETE /api/v1/deployments/{path} (the `DeleteDeploymentsPath` operationId).
 func (c *Client) DeleteDeploymentsPath(ctx context.Context, path string, params *DeleteDeploymentsPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12736,7 +13114,7 @@ func (c *Client) DeleteDeploymentsPath(ctx context.Context, path string, params 
 	return c.Client.Do(req)
 }
 
-// GetDeploymentsPath One deployment
+// GetDeploymentsPath Get a deployment
 //
 // Corresponds with GET /api/v1/deployments/{path} (the `GetDeploymentsPath` operationId).
 func (c *Client) GetDeploymentsPath(ctx context.Context, path string, params *GetDeploymentsPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12751,7 +13129,7 @@ func (c *Client) GetDeploymentsPath(ctx context.Context, path string, params *Ge
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRollbackWithBody Order what ran before; its plan passes the gate
+// PostDeploymentsPathRollbackWithBody Roll back to the previous configuration. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type.
 //
@@ -12768,7 +13146,7 @@ func (c *Client) PostDeploymentsPathRollbackWithBody(ctx context.Context, path s
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRollback Order what ran before; its plan passes the gate
+// PostDeploymentsPathRollback Roll back to the previous configuration. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12785,7 +13163,7 @@ func (c *Client) PostDeploymentsPathRollback(ctx context.Context, path string, p
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutAbortWithBody End what is ordered; an apply that has begun is stopped
+// PostDeploymentsPathRolloutAbortWithBody Abort the current operation, and stop a running apply
 //
 // Takes any type of body and a specified content type.
 //
@@ -12802,7 +13180,7 @@ func (c *Client) PostDeploymentsPathRolloutAbortWithBody(ctx context.Context, pa
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutAbort End what is ordered; an apply that has begun is stopped
+// PostDeploymentsPathRolloutAbort Abort the current operation, and stop a running apply
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12819,7 +13197,7 @@ func (c *Client) PostDeploymentsPathRolloutAbort(ctx context.Context, path strin
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutPromoteWithBody Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+// PostDeploymentsPathRolloutPromoteWithBody Approve the pending plan. In the state `unknown`, create a new plan
 //
 // Takes any type of body and a specified content type.
 //
@@ -12836,7 +13214,7 @@ func (c *Client) PostDeploymentsPathRolloutPromoteWithBody(ctx context.Context, 
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutPromote Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+// PostDeploymentsPathRolloutPromote Approve the pending plan. In the state `unknown`, create a new plan
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12853,7 +13231,7 @@ func (c *Client) PostDeploymentsPathRolloutPromote(ctx context.Context, path str
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutRetryWithBody Plan anew what is declared, and put drift right
+// PostDeploymentsPathRolloutRetryWithBody Plan the deployment again and repair drift
 //
 // Takes any type of body and a specified content type.
 //
@@ -12870,7 +13248,7 @@ func (c *Client) PostDeploymentsPathRolloutRetryWithBody(ctx context.Context, pa
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathRolloutRetry Plan anew what is declared, and put drift right
+// PostDeploymentsPathRolloutRetry Plan the deployment again and repair drift
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12887,7 +13265,7 @@ func (c *Client) PostDeploymentsPathRolloutRetry(ctx context.Context, path strin
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 //
 // Takes any type of body and a specified content type.
 //
@@ -12904,7 +13282,7 @@ func (c *Client) PostDeploymentsPathStatePushWithBody(ctx context.Context, path 
 	return c.Client.Do(req)
 }
 
-// PostDeploymentsPathStatePush Replace a deployment's engine state; needs the publisher role, and approvals apply
+// PostDeploymentsPathStatePush Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12921,7 +13299,7 @@ func (c *Client) PostDeploymentsPathStatePush(ctx context.Context, path string, 
 	return c.Client.Do(req)
 }
 
-// PostDiffWithBody What would change
+// PostDiffWithBody Show what manifests would change
 //
 // Takes any type of body and a specified content type.
 //
@@ -12938,7 +13316,7 @@ func (c *Client) PostDiffWithBody(ctx context.Context, params *PostDiffParams, c
 	return c.Client.Do(req)
 }
 
-// PostDiff What would change
+// PostDiff Show what manifests would change
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12955,7 +13333,7 @@ func (c *Client) PostDiff(ctx context.Context, params *PostDiffParams, body Post
 	return c.Client.Do(req)
 }
 
-// PostDiffWithApplicationVndKonorSourcesPlusJSONBody What would change
+// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type.
 //
@@ -12972,7 +13350,7 @@ func (c *Client) PostDiffWithApplicationVndKonorSourcesPlusJSONBody(ctx context.
 	return c.Client.Do(req)
 }
 
-// GetEnginePlansPath The newest plan of a deployment's engine
+// GetEnginePlansPath Get the latest engine plan of a deployment
 //
 // Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 func (c *Client) GetEnginePlansPath(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12987,7 +13365,7 @@ func (c *Client) GetEnginePlansPath(ctx context.Context, path string, params *Ge
 	return c.Client.Do(req)
 }
 
-// GetEngineStatesPath Read a deployment's engine state; needs the publisher role, and is audited
+// GetEngineStatesPath Get a deployment's engine state. Requires the publisher role and is recorded in the audit log
 //
 // Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 func (c *Client) GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13002,7 +13380,7 @@ func (c *Client) GetEngineStatesPath(ctx context.Context, path string, params *G
 	return c.Client.Do(req)
 }
 
-// GetEvents Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
+// GetEvents Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`
 //
 // Corresponds with GET /api/v1/events (the `GetEvents` operationId).
 func (c *Client) GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13017,7 +13395,7 @@ func (c *Client) GetEvents(ctx context.Context, params *GetEventsParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetFleetDiff What nodes run that restored or copied data lacks: what taking over changes
+// GetFleetDiff Preview a takeover: compare the revisions on the nodes with restored or copied data
 //
 // Corresponds with GET /api/v1/fleet/diff (the `GetFleetDiff` operationId).
 func (c *Client) GetFleetDiff(ctx context.Context, params *GetFleetDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13032,7 +13410,7 @@ func (c *Client) GetFleetDiff(ctx context.Context, params *GetFleetDiffParams, r
 	return c.Client.Do(req)
 }
 
-// GetFreeze Whether the cluster is frozen
+// GetFreeze Get the freeze status of the cluster
 //
 // Corresponds with GET /api/v1/freeze (the `GetFreeze` operationId).
 func (c *Client) GetFreeze(ctx context.Context, params *GetFreezeParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13047,7 +13425,7 @@ func (c *Client) GetFreeze(ctx context.Context, params *GetFreezeParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// PostFreeze Freeze: stop all new stages
+// PostFreeze Freeze the cluster: pause all new rollouts
 //
 // Corresponds with POST /api/v1/freeze (the `PostFreeze` operationId).
 func (c *Client) PostFreeze(ctx context.Context, params *PostFreezeParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13062,7 +13440,7 @@ func (c *Client) PostFreeze(ctx context.Context, params *PostFreezeParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetGitopsHistory The commits of deployments, newest first, also of deleted ones; from the audit
+// GetGitopsHistory List deployment commits from the audit log, newest first. Includes deleted deployments
 //
 // Corresponds with GET /api/v1/gitops/history (the `GetGitopsHistory` operationId).
 func (c *Client) GetGitopsHistory(ctx context.Context, params *GetGitopsHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13077,7 +13455,7 @@ func (c *Client) GetGitopsHistory(ctx context.Context, params *GetGitopsHistoryP
 	return c.Client.Do(req)
 }
 
-// GetGitopsStatus All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last
+// GetGitopsStatus List all sources, and the deployments that are delivered to Git with their last Argo CD status
 //
 // Corresponds with GET /api/v1/gitops/status (the `GetGitopsStatus` operationId).
 func (c *Client) GetGitopsStatus(ctx context.Context, params *GetGitopsStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13092,7 +13470,7 @@ func (c *Client) GetGitopsStatus(ctx context.Context, params *GetGitopsStatusPar
 	return c.Client.Do(req)
 }
 
-// PostGitopsSyncWithBody Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+// PostGitopsSyncWithBody Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 //
 // Takes any type of body and a specified content type.
 //
@@ -13109,7 +13487,7 @@ func (c *Client) PostGitopsSyncWithBody(ctx context.Context, params *PostGitopsS
 	return c.Client.Do(req)
 }
 
-// PostGitopsSync Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+// PostGitopsSync Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13126,7 +13504,7 @@ func (c *Client) PostGitopsSync(ctx context.Context, params *PostGitopsSyncParam
 	return c.Client.Do(req)
 }
 
-// GetGossip Members of gossip as central sees them, and how far its keys are
+// GetGossip Get the gossip members and the key rotation status
 //
 // Corresponds with GET /api/v1/gossip (the `GetGossip` operationId).
 func (c *Client) GetGossip(ctx context.Context, params *GetGossipParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13141,7 +13519,7 @@ func (c *Client) GetGossip(ctx context.Context, params *GetGossipParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// PostGossipRotation Rotate the group key of gossip; no member is dropped
+// PostGossipRotation Rotate the gossip key without disconnecting members
 //
 // Corresponds with POST /api/v1/gossip/rotation (the `PostGossipRotation` operationId).
 func (c *Client) PostGossipRotation(ctx context.Context, params *PostGossipRotationParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13156,7 +13534,7 @@ func (c *Client) PostGossipRotation(ctx context.Context, params *PostGossipRotat
 	return c.Client.Do(req)
 }
 
-// GetGroups Groups
+// GetGroups List groups
 //
 // Corresponds with GET /api/v1/groups (the `GetGroups` operationId).
 func (c *Client) GetGroups(ctx context.Context, params *GetGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13186,7 +13564,7 @@ func (c *Client) DeleteGroupsName(ctx context.Context, name string, params *Dele
 	return c.Client.Do(req)
 }
 
-// GetGroupsName One group: what it committed, what it rolls out, what it holds back
+// GetGroupsName Get a group with its committed revision, rollout and held paths
 //
 // Corresponds with GET /api/v1/groups/{name} (the `GetGroupsName` operationId).
 func (c *Client) GetGroupsName(ctx context.Context, name string, params *GetGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13201,7 +13579,7 @@ func (c *Client) GetGroupsName(ctx context.Context, name string, params *GetGrou
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameDiff What differs between two revisions
+// GetGroupsNameDiff Compare two revisions
 //
 // Corresponds with GET /api/v1/groups/{name}/diff (the `GetGroupsNameDiff` operationId).
 func (c *Client) GetGroupsNameDiff(ctx context.Context, name string, params *GetGroupsNameDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13216,7 +13594,7 @@ func (c *Client) GetGroupsNameDiff(ctx context.Context, name string, params *Get
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameEffective The effective configuration, committed or of `revision`, and where each value comes from
+// GetGroupsNameEffective Get the merged configuration of the committed revision or of `revision`, with the origin of each value
 //
 // Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 func (c *Client) GetGroupsNameEffective(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13231,7 +13609,7 @@ func (c *Client) GetGroupsNameEffective(ctx context.Context, name string, params
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameNodes How far each node of the group is
+// GetGroupsNameNodes List the nodes of a group with their rollout progress
 //
 // Corresponds with GET /api/v1/groups/{name}/nodes (the `GetGroupsNameNodes` operationId).
 func (c *Client) GetGroupsNameNodes(ctx context.Context, name string, params *GetGroupsNameNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13246,7 +13624,7 @@ func (c *Client) GetGroupsNameNodes(ctx context.Context, name string, params *Ge
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameRevisions The revisions of a group, newest first
+// GetGroupsNameRevisions List the revisions of a group, newest first
 //
 // Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 func (c *Client) GetGroupsNameRevisions(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13261,9 +13639,10 @@ func (c *Client) GetGroupsNameRevisions(ctx context.Context, name string, params
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameRevisionsRevisionCourse How the rollout of a revision went: waves, nodes, checks and decisions, with their times
+// GetGroupsNameRevisionsRevisionCourse Get the rollout timeline of a revision: waves, nodes, checks and decisions
 //
 // Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
+// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 func (c *Client) GetGroupsNameRevisionsRevisionCourse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetGroupsNameRevisionsRevisionCourseRequest(c.Server, name, revision, params)
 	if err != nil {
@@ -13276,7 +13655,22 @@ func (c *Client) GetGroupsNameRevisionsRevisionCourse(ctx context.Context, name 
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRollbackWithBody Roll back: a new revision that restores the pins of revision `to`, or of the one before
+// GetGroupsNameRevisionsRevisionTimeline Get the rollout timeline of a revision: waves, nodes, checks and decisions
+//
+// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/timeline (the `GetGroupsNameRevisionsRevisionTimeline` operationId).
+func (c *Client) GetGroupsNameRevisionsRevisionTimeline(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionTimelineParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetGroupsNameRevisionsRevisionTimelineRequest(c.Server, name, revision, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostGroupsNameRollbackWithBody Roll back: create a revision that restores revision `to`, or the previous revision
 //
 // Takes any type of body and a specified content type.
 //
@@ -13293,7 +13687,7 @@ func (c *Client) PostGroupsNameRollbackWithBody(ctx context.Context, name string
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRollback Roll back: a new revision that restores the pins of revision `to`, or of the one before
+// PostGroupsNameRollback Roll back: create a revision that restores revision `to`, or the previous revision
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13310,7 +13704,7 @@ func (c *Client) PostGroupsNameRollback(ctx context.Context, name string, params
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutAbort Abort the rollout: nodes go back to what is committed
+// PostGroupsNameRolloutAbort Abort the rollout and return the nodes to the committed revision
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/abort (the `PostGroupsNameRolloutAbort` operationId).
 func (c *Client) PostGroupsNameRolloutAbort(ctx context.Context, name string, params *PostGroupsNameRolloutAbortParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13325,7 +13719,7 @@ func (c *Client) PostGroupsNameRolloutAbort(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutKeep Keep the running version after a rollback: declare it as the head of each held path
+// PostGroupsNameRolloutKeep Accept a rollback: make the running version the head of each held path
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
 func (c *Client) PostGroupsNameRolloutKeep(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13340,7 +13734,7 @@ func (c *Client) PostGroupsNameRolloutKeep(ctx context.Context, name string, par
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutPause Pause the rollout: no further node gets the candidate
+// PostGroupsNameRolloutPause Pause the rollout, so that no more nodes receive the candidate
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 func (c *Client) PostGroupsNameRolloutPause(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13355,7 +13749,7 @@ func (c *Client) PostGroupsNameRolloutPause(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+// PostGroupsNameRolloutPromote Promote a rollout that is waiting for manual promotion
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
 func (c *Client) PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13385,7 +13779,7 @@ func (c *Client) PostGroupsNameRolloutResume(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutRetry Retry what was rejected, quarantined or held back
+// PostGroupsNameRolloutRetry Retry a rejected, quarantined or held change
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/retry (the `PostGroupsNameRolloutRetry` operationId).
 func (c *Client) PostGroupsNameRolloutRetry(ctx context.Context, name string, params *PostGroupsNameRolloutRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13400,7 +13794,7 @@ func (c *Client) PostGroupsNameRolloutRetry(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameTokensWithBody Create a subscription token; its secret is in this answer only
+// PostGroupsNameTokensWithBody Create a join token for a group. The secret is returned only once
 //
 // Takes any type of body and a specified content type.
 //
@@ -13417,7 +13811,7 @@ func (c *Client) PostGroupsNameTokensWithBody(ctx context.Context, name string, 
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameTokens Create a subscription token; its secret is in this answer only
+// PostGroupsNameTokens Create a join token for a group. The secret is returned only once
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13434,7 +13828,7 @@ func (c *Client) PostGroupsNameTokens(ctx context.Context, name string, params *
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameUndo The revision whose content an undo would bring back now: `to` of a rollback
+// GetGroupsNameUndo Get the revision that a rollback would restore by default
 //
 // Corresponds with GET /api/v1/groups/{name}/undo (the `GetGroupsNameUndo` operationId).
 func (c *Client) GetGroupsNameUndo(ctx context.Context, name string, params *GetGroupsNameUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13449,7 +13843,7 @@ func (c *Client) GetGroupsNameUndo(ctx context.Context, name string, params *Get
 	return c.Client.Do(req)
 }
 
-// GetHistoryPath The versions of a path, newest first
+// GetHistoryPath List the versions of a ConfigSet, newest first
 //
 // Corresponds with GET /api/v1/history/{path} (the `GetHistoryPath` operationId).
 func (c *Client) GetHistoryPath(ctx context.Context, path string, params *GetHistoryPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13464,7 +13858,7 @@ func (c *Client) GetHistoryPath(ctx context.Context, path string, params *GetHis
 	return c.Client.Do(req)
 }
 
-// PostHooksGit A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it
+// PostHooksGit Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature
 //
 // Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 func (c *Client) PostHooksGit(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13479,7 +13873,7 @@ func (c *Client) PostHooksGit(ctx context.Context, params *PostHooksGitParams, r
 	return c.Client.Do(req)
 }
 
-// GetJobs Jobs, newest first
+// GetJobs List jobs, newest first
 //
 // Corresponds with GET /api/v1/jobs (the `GetJobs` operationId).
 func (c *Client) GetJobs(ctx context.Context, params *GetJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13494,7 +13888,7 @@ func (c *Client) GetJobs(ctx context.Context, params *GetJobsParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// GetJobsID One job
+// GetJobsID Get a job
 //
 // Corresponds with GET /api/v1/jobs/{id} (the `GetJobsID` operationId).
 func (c *Client) GetJobsID(ctx context.Context, id string, params *GetJobsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13509,7 +13903,7 @@ func (c *Client) GetJobsID(ctx context.Context, id string, params *GetJobsIDPara
 	return c.Client.Do(req)
 }
 
-// PostJobsIDCancelWithBody Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+// PostJobsIDCancelWithBody Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 //
 // Takes any type of body and a specified content type.
 //
@@ -13526,7 +13920,7 @@ func (c *Client) PostJobsIDCancelWithBody(ctx context.Context, id string, params
 	return c.Client.Do(req)
 }
 
-// PostJobsIDCancel Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+// PostJobsIDCancel Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13543,7 +13937,7 @@ func (c *Client) PostJobsIDCancel(ctx context.Context, id string, params *PostJo
 	return c.Client.Do(req)
 }
 
-// GetJobsIDLog What the engines of a job said, without secrets; as SSE from the first line until the event `end`
+// GetJobsIDLog Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event
 //
 // Corresponds with GET /api/v1/jobs/{id}/log (the `GetJobsIDLog` operationId).
 func (c *Client) GetJobsIDLog(ctx context.Context, id string, params *GetJobsIDLogParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13558,7 +13952,7 @@ func (c *Client) GetJobsIDLog(ctx context.Context, id string, params *GetJobsIDL
 	return c.Client.Do(req)
 }
 
-// GetJobsIDPlan The plan that the job runs
+// GetJobsIDPlan Get the plan of a job
 //
 // Corresponds with GET /api/v1/jobs/{id}/plan (the `GetJobsIDPlan` operationId).
 func (c *Client) GetJobsIDPlan(ctx context.Context, id string, params *GetJobsIDPlanParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13573,7 +13967,7 @@ func (c *Client) GetJobsIDPlan(ctx context.Context, id string, params *GetJobsID
 	return c.Client.Do(req)
 }
 
-// PostJobsIDRetry Retry what is paused or failed
+// PostJobsIDRetry Retry a paused or failed job
 //
 // Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 func (c *Client) PostJobsIDRetry(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13588,7 +13982,7 @@ func (c *Client) PostJobsIDRetry(ctx context.Context, id string, params *PostJob
 	return c.Client.Do(req)
 }
 
-// GetKeys API keys, never the keys themselves
+// GetKeys List API keys, without their secrets
 //
 // Corresponds with GET /api/v1/keys (the `GetKeys` operationId).
 func (c *Client) GetKeys(ctx context.Context, params *GetKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13603,7 +13997,7 @@ func (c *Client) GetKeys(ctx context.Context, params *GetKeysParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// PostKeysWithBody Create an API key; it is in this answer only
+// PostKeysWithBody Create an API key. The secret is returned only once
 //
 // Takes any type of body and a specified content type.
 //
@@ -13620,7 +14014,7 @@ func (c *Client) PostKeysWithBody(ctx context.Context, params *PostKeysParams, c
 	return c.Client.Do(req)
 }
 
-// PostKeys Create an API key; it is in this answer only
+// PostKeys Create an API key. The secret is returned only once
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13637,7 +14031,7 @@ func (c *Client) PostKeys(ctx context.Context, params *PostKeysParams, body Post
 	return c.Client.Do(req)
 }
 
-// PostKeysRotation Replace the first key of the cluster, with which this is asked for; the new one is in this answer
+// PostKeysRotation Rotate the root key. Call this with the current root key. The response contains the new one
 //
 // Corresponds with POST /api/v1/keys/rotation (the `PostKeysRotation` operationId).
 func (c *Client) PostKeysRotation(ctx context.Context, params *PostKeysRotationParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13652,7 +14046,7 @@ func (c *Client) PostKeysRotation(ctx context.Context, params *PostKeysRotationP
 	return c.Client.Do(req)
 }
 
-// DeleteKeysID Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys
+// DeleteKeysID Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys
 //
 // Corresponds with DELETE /api/v1/keys/{id} (the `DeleteKeysID` operationId).
 func (c *Client) DeleteKeysID(ctx context.Context, id string, params *DeleteKeysIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13667,7 +14061,7 @@ func (c *Client) DeleteKeysID(ctx context.Context, id string, params *DeleteKeys
 	return c.Client.Do(req)
 }
 
-// PostKeysIDAllow Let `person/NAME` in again; browsers have to sign in anew
+// PostKeysIDAllow Restore access for `person/NAME`. The user must sign in again
 //
 // Corresponds with POST /api/v1/keys/{id}/allow (the `PostKeysIDAllow` operationId).
 func (c *Client) PostKeysIDAllow(ctx context.Context, id string, params *PostKeysIDAllowParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13682,7 +14076,7 @@ func (c *Client) PostKeysIDAllow(ctx context.Context, id string, params *PostKey
 	return c.Client.Do(req)
 }
 
-// GetMoment The record that was the newest at a time: `?at=` with it shows what central knew then
+// GetMoment Find the latest record at a point in time. Pass it as `?at=` to read the state at that time
 //
 // Corresponds with GET /api/v1/moment (the `GetMoment` operationId).
 func (c *Client) GetMoment(ctx context.Context, params *GetMomentParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13697,7 +14091,7 @@ func (c *Client) GetMoment(ctx context.Context, params *GetMomentParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetNamespaces Every Namespace
+// GetNamespaces List namespaces
 //
 // Corresponds with GET /api/v1/namespaces (the `GetNamespaces` operationId).
 func (c *Client) GetNamespaces(ctx context.Context, params *GetNamespacesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13712,7 +14106,7 @@ func (c *Client) GetNamespaces(ctx context.Context, params *GetNamespacesParams,
 	return c.Client.Do(req)
 }
 
-// DeleteNamespacesName Delete a Namespace
+// DeleteNamespacesName Delete one Namespace
 //
 // Corresponds with DELETE /api/v1/namespaces/{name} (the `DeleteNamespacesName` operationId).
 func (c *Client) DeleteNamespacesName(ctx context.Context, name string, params *DeleteNamespacesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13727,7 +14121,7 @@ func (c *Client) DeleteNamespacesName(ctx context.Context, name string, params *
 	return c.Client.Do(req)
 }
 
-// GetNamespacesName One Namespace
+// GetNamespacesName Get one Namespace
 //
 // Corresponds with GET /api/v1/namespaces/{name} (the `GetNamespacesName` operationId).
 func (c *Client) GetNamespacesName(ctx context.Context, name string, params *GetNamespacesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13742,7 +14136,7 @@ func (c *Client) GetNamespacesName(ctx context.Context, name string, params *Get
 	return c.Client.Do(req)
 }
 
-// GetNeeds What waits for a person or went wrong, the gravest first; one item for each cause
+// GetNeeds List the problems that need attention, most severe first, with one item per cause
 //
 // Corresponds with GET /api/v1/needs (the `GetNeeds` operationId).
 func (c *Client) GetNeeds(ctx context.Context, params *GetNeedsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13757,7 +14151,7 @@ func (c *Client) GetNeeds(ctx context.Context, params *GetNeedsParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// GetNodeMap The names of all nodes by a label, and by where each stands with the revision of its group
+// GetNodeMap List all node names, grouped by a label and by rollout status
 //
 // Corresponds with GET /api/v1/node-map (the `GetNodeMap` operationId).
 func (c *Client) GetNodeMap(ctx context.Context, params *GetNodeMapParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13772,7 +14166,7 @@ func (c *Client) GetNodeMap(ctx context.Context, params *GetNodeMapParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetNodes Nodes
+// GetNodes List nodes
 //
 // Corresponds with GET /api/v1/nodes (the `GetNodes` operationId).
 func (c *Client) GetNodes(ctx context.Context, params *GetNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13802,7 +14196,7 @@ func (c *Client) DeleteNodesName(ctx context.Context, name string, params *Delet
 	return c.Client.Do(req)
 }
 
-// GetNodesName One node
+// GetNodesName Get a node
 //
 // Corresponds with GET /api/v1/nodes/{name} (the `GetNodesName` operationId).
 func (c *Client) GetNodesName(ctx context.Context, name string, params *GetNodesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13817,7 +14211,7 @@ func (c *Client) GetNodesName(ctx context.Context, name string, params *GetNodes
 	return c.Client.Do(req)
 }
 
-// PostNodesNameDrain Drain: the node keeps what it runs and gets no further rollout
+// PostNodesNameDrain Drain a node. It stays on its current revisions, and rollouts skip it
 //
 // Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 func (c *Client) PostNodesNameDrain(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13832,7 +14226,7 @@ func (c *Client) PostNodesNameDrain(ctx context.Context, name string, params *Po
 	return c.Client.Do(req)
 }
 
-// PostNodesNameForgetWithBody Stop waiting for an absent process, until it runs on this node again
+// PostNodesNameForgetWithBody Stop waiting for a missing process until it runs on this node again
 //
 // Takes any type of body and a specified content type.
 //
@@ -13849,7 +14243,7 @@ func (c *Client) PostNodesNameForgetWithBody(ctx context.Context, name string, p
 	return c.Client.Do(req)
 }
 
-// PostNodesNameForget Stop waiting for an absent process, until it runs on this node again
+// PostNodesNameForget Stop waiting for a missing process until it runs on this node again
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13866,7 +14260,7 @@ func (c *Client) PostNodesNameForget(ctx context.Context, name string, params *P
 	return c.Client.Do(req)
 }
 
-// GetNodesNameHealth How a node does, and did
+// GetNodesNameHealth Get the current and past health of a node
 //
 // Corresponds with GET /api/v1/nodes/{name}/health (the `GetNodesNameHealth` operationId).
 func (c *Client) GetNodesNameHealth(ctx context.Context, name string, params *GetNodesNameHealthParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13881,7 +14275,7 @@ func (c *Client) GetNodesNameHealth(ctx context.Context, name string, params *Ge
 	return c.Client.Do(req)
 }
 
-// PostNodesNameUndrain End a drain: the node gets what its groups committed meanwhile, and counts again
+// PostNodesNameUndrain End a drain. The node receives the committed revisions and takes part in rollouts again
 //
 // Corresponds with POST /api/v1/nodes/{name}/undrain (the `PostNodesNameUndrain` operationId).
 func (c *Client) PostNodesNameUndrain(ctx context.Context, name string, params *PostNodesNameUndrainParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13896,7 +14290,7 @@ func (c *Client) PostNodesNameUndrain(ctx context.Context, name string, params *
 	return c.Client.Do(req)
 }
 
-// GetOffers Every Offer
+// GetOffers List offers
 //
 // Corresponds with GET /api/v1/offers (the `GetOffers` operationId).
 func (c *Client) GetOffers(ctx context.Context, params *GetOffersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13911,7 +14305,7 @@ func (c *Client) GetOffers(ctx context.Context, params *GetOffersParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// DeleteOffersName Delete a Offer
+// DeleteOffersName Delete one Offer
 //
 // Corresponds with DELETE /api/v1/offers/{name} (the `DeleteOffersName` operationId).
 func (c *Client) DeleteOffersName(ctx context.Context, name string, params *DeleteOffersNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13926,7 +14320,7 @@ func (c *Client) DeleteOffersName(ctx context.Context, name string, params *Dele
 	return c.Client.Do(req)
 }
 
-// GetOffersName One Offer
+// GetOffersName Get one Offer
 //
 // Corresponds with GET /api/v1/offers/{name} (the `GetOffersName` operationId).
 func (c *Client) GetOffersName(ctx context.Context, name string, params *GetOffersNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13941,7 +14335,7 @@ func (c *Client) GetOffersName(ctx context.Context, name string, params *GetOffe
 	return c.Client.Do(req)
 }
 
-// GetOpenapiJSON This document
+// GetOpenapiJSON Get this OpenAPI document
 //
 // Corresponds with GET /api/v1/openapi.json (the `GetOpenapiJSON` operationId).
 func (c *Client) GetOpenapiJSON(ctx context.Context, params *GetOpenapiJSONParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13956,7 +14350,7 @@ func (c *Client) GetOpenapiJSON(ctx context.Context, params *GetOpenapiJSONParam
 	return c.Client.Do(req)
 }
 
-// GetOverview The rollouts and deployments that go on by themselves, and the rest in numbers
+// GetOverview List the rollouts and deployments in progress, with counts for the rest
 //
 // Corresponds with GET /api/v1/overview (the `GetOverview` operationId).
 func (c *Client) GetOverview(ctx context.Context, params *GetOverviewParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13971,7 +14365,7 @@ func (c *Client) GetOverview(ctx context.Context, params *GetOverviewParams, req
 	return c.Client.Do(req)
 }
 
-// PostPlanWithBody The compiled plan and its digest
+// PostPlanWithBody Compile manifests into a plan, and return it with its digest
 //
 // Takes any type of body and a specified content type.
 //
@@ -13988,7 +14382,7 @@ func (c *Client) PostPlanWithBody(ctx context.Context, params *PostPlanParams, c
 	return c.Client.Do(req)
 }
 
-// PostPlan The compiled plan and its digest
+// PostPlan Compile manifests into a plan, and return it with its digest
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14005,7 +14399,7 @@ func (c *Client) PostPlan(ctx context.Context, params *PostPlanParams, body Post
 	return c.Client.Do(req)
 }
 
-// PostPlanWithApplicationVndKonorSourcesPlusJSONBody The compiled plan and its digest
+// PostPlanWithApplicationVndKonorSourcesPlusJSONBody Compile manifests into a plan, and return it with its digest
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type.
 //
@@ -14022,7 +14416,7 @@ func (c *Client) PostPlanWithApplicationVndKonorSourcesPlusJSONBody(ctx context.
 	return c.Client.Do(req)
 }
 
-// GetPolicies Policies, built in and declared
+// GetPolicies List built-in and custom policies
 //
 // Corresponds with GET /api/v1/policies (the `GetPolicies` operationId).
 func (c *Client) GetPolicies(ctx context.Context, params *GetPoliciesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14037,7 +14431,7 @@ func (c *Client) GetPolicies(ctx context.Context, params *GetPoliciesParams, req
 	return c.Client.Do(req)
 }
 
-// PostPoliciesCheckWithBody Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheckWithBody Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes any type of body and a specified content type.
 //
@@ -14054,7 +14448,7 @@ func (c *Client) PostPoliciesCheckWithBody(ctx context.Context, params *PostPoli
 	return c.Client.Do(req)
 }
 
-// PostPoliciesCheck Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheck Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14071,7 +14465,7 @@ func (c *Client) PostPoliciesCheck(ctx context.Context, params *PostPoliciesChec
 	return c.Client.Do(req)
 }
 
-// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type.
 //
@@ -14088,7 +14482,7 @@ func (c *Client) PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBody(ctx
 	return c.Client.Do(req)
 }
 
-// DeletePoliciesName Delete a declared policy
+// DeletePoliciesName Delete a custom policy
 //
 // Corresponds with DELETE /api/v1/policies/{name} (the `DeletePoliciesName` operationId).
 func (c *Client) DeletePoliciesName(ctx context.Context, name string, params *DeletePoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14103,7 +14497,7 @@ func (c *Client) DeletePoliciesName(ctx context.Context, name string, params *De
 	return c.Client.Do(req)
 }
 
-// GetPoliciesName One policy with its machine
+// GetPoliciesName Get a policy with its statechart
 //
 // Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 func (c *Client) GetPoliciesName(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14118,7 +14512,7 @@ func (c *Client) GetPoliciesName(ctx context.Context, name string, params *GetPo
 	return c.Client.Do(req)
 }
 
-// GetQuotas The namespaces that have a quota, and how much of it is used
+// GetQuotas List the Namespaces that have a quota, with their usage
 //
 // Corresponds with GET /api/v1/quotas (the `GetQuotas` operationId).
 func (c *Client) GetQuotas(ctx context.Context, params *GetQuotasParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14133,7 +14527,7 @@ func (c *Client) GetQuotas(ctx context.Context, params *GetQuotasParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetQuotasPath The quota of one namespace
+// GetQuotasPath Get the quota of a Namespace
 //
 // Corresponds with GET /api/v1/quotas/{path} (the `GetQuotasPath` operationId).
 func (c *Client) GetQuotasPath(ctx context.Context, path string, params *GetQuotasPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14148,7 +14542,7 @@ func (c *Client) GetQuotasPath(ctx context.Context, path string, params *GetQuot
 	return c.Client.Do(req)
 }
 
-// GetRecords The records around a sequence, the oldest first: each is a moment for `?at=`
+// GetRecords List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`
 //
 // Corresponds with GET /api/v1/records (the `GetRecords` operationId).
 func (c *Client) GetRecords(ctx context.Context, params *GetRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14163,7 +14557,7 @@ func (c *Client) GetRecords(ctx context.Context, params *GetRecordsParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetRecordsSeq One record, with what its actors said to one another
+// GetRecordsSeq Get a journal record with the messages between its actors
 //
 // Corresponds with GET /api/v1/records/{seq} (the `GetRecordsSeq` operationId).
 func (c *Client) GetRecordsSeq(ctx context.Context, seq int64, params *GetRecordsSeqParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14178,7 +14572,7 @@ func (c *Client) GetRecordsSeq(ctx context.Context, seq int64, params *GetRecord
 	return c.Client.Do(req)
 }
 
-// GetRehearsals The caller's rehearsals that this central remembers, newest first
+// GetRehearsals List the caller's recent rehearsals on this central, newest first
 //
 // Corresponds with GET /api/v1/rehearsals (the `GetRehearsals` operationId).
 func (c *Client) GetRehearsals(ctx context.Context, params *GetRehearsalsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14193,7 +14587,7 @@ func (c *Client) GetRehearsals(ctx context.Context, params *GetRehearsalsParams,
 	return c.Client.Do(req)
 }
 
-// PostRehearsalsWithBody Play manifests on a simulated copy of this cluster; nothing changes
+// PostRehearsalsWithBody Rehearse manifests on a simulated copy of this cluster, without changing anything
 //
 // Takes any type of body and a specified content type.
 //
@@ -14210,7 +14604,7 @@ func (c *Client) PostRehearsalsWithBody(ctx context.Context, params *PostRehears
 	return c.Client.Do(req)
 }
 
-// PostRehearsals Play manifests on a simulated copy of this cluster; nothing changes
+// PostRehearsals Rehearse manifests on a simulated copy of this cluster, without changing anything
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14227,7 +14621,7 @@ func (c *Client) PostRehearsals(ctx context.Context, params *PostRehearsalsParam
 	return c.Client.Do(req)
 }
 
-// DeleteRehearsalsID Cancel a rehearsal; its report is of the seeds that were played
+// DeleteRehearsalsID Cancel a rehearsal. The report covers the completed seeds
 //
 // Corresponds with DELETE /api/v1/rehearsals/{id} (the `DeleteRehearsalsID` operationId).
 func (c *Client) DeleteRehearsalsID(ctx context.Context, id string, params *DeleteRehearsalsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14242,7 +14636,7 @@ func (c *Client) DeleteRehearsalsID(ctx context.Context, id string, params *Dele
 	return c.Client.Do(req)
 }
 
-// GetRehearsalsID One rehearsal, with its report once it has ended
+// GetRehearsalsID Get a rehearsal, with its report if it has finished
 //
 // Corresponds with GET /api/v1/rehearsals/{id} (the `GetRehearsalsID` operationId).
 func (c *Client) GetRehearsalsID(ctx context.Context, id string, params *GetRehearsalsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14257,7 +14651,7 @@ func (c *Client) GetRehearsalsID(ctx context.Context, id string, params *GetRehe
 	return c.Client.Do(req)
 }
 
-// GetRehearsalsIDEvents Its progress as it is played (SSE): `progress`, and `ended` with the report
+// GetRehearsalsIDEvents Stream the progress of a rehearsal (SSE). The final `ended` event contains the report
 //
 // Corresponds with GET /api/v1/rehearsals/{id}/events (the `GetRehearsalsIDEvents` operationId).
 func (c *Client) GetRehearsalsIDEvents(ctx context.Context, id string, params *GetRehearsalsIDEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14272,7 +14666,7 @@ func (c *Client) GetRehearsalsIDEvents(ctx context.Context, id string, params *G
 	return c.Client.Do(req)
 }
 
-// GetRequests Requests, the newest first: your own, and those of what you may edit or publish
+// GetRequests List your own change requests and those for resources that you may edit or publish, newest first
 //
 // Corresponds with GET /api/v1/requests (the `GetRequests` operationId).
 func (c *Client) GetRequests(ctx context.Context, params *GetRequestsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14287,7 +14681,7 @@ func (c *Client) GetRequests(ctx context.Context, params *GetRequestsParams, req
 	return c.Client.Do(req)
 }
 
-// PostRequestsWithBody Ask for a change; with `submit` it goes to its reviewers at once
+// PostRequestsWithBody Create a change request. With `submit`, also submit it for review
 //
 // Takes any type of body and a specified content type.
 //
@@ -14304,7 +14698,7 @@ func (c *Client) PostRequestsWithBody(ctx context.Context, params *PostRequestsP
 	return c.Client.Do(req)
 }
 
-// PostRequests Ask for a change; with `submit` it goes to its reviewers at once
+// PostRequests Create a change request. With `submit`, also submit it for review
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14321,7 +14715,7 @@ func (c *Client) PostRequests(ctx context.Context, params *PostRequestsParams, b
 	return c.Client.Do(req)
 }
 
-// GetRequestsID One request
+// GetRequestsID Get a change request
 //
 // Corresponds with GET /api/v1/requests/{id} (the `GetRequestsID` operationId).
 func (c *Client) GetRequestsID(ctx context.Context, id string, params *GetRequestsIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14336,7 +14730,7 @@ func (c *Client) GetRequestsID(ctx context.Context, id string, params *GetReques
 	return c.Client.Do(req)
 }
 
-// PutRequestsIDWithBody Write it anew: approvals of what it was are taken back
+// PutRequestsIDWithBody Replace the content of a change request. This clears its approvals
 //
 // Takes any type of body and a specified content type.
 //
@@ -14353,7 +14747,7 @@ func (c *Client) PutRequestsIDWithBody(ctx context.Context, id string, params *P
 	return c.Client.Do(req)
 }
 
-// PutRequestsID Write it anew: approvals of what it was are taken back
+// PutRequestsID Replace the content of a change request. This clears its approvals
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14370,7 +14764,7 @@ func (c *Client) PutRequestsID(ctx context.Context, id string, params *PutReques
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDApproveWithBody Agree to its plan: nobody does who wrote a part of it
+// PostRequestsIDApproveWithBody Approve the plan of a change request. Authors cannot approve it
 //
 // Takes any type of body and a specified content type.
 //
@@ -14387,7 +14781,7 @@ func (c *Client) PostRequestsIDApproveWithBody(ctx context.Context, id string, p
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDApprove Agree to its plan: nobody does who wrote a part of it
+// PostRequestsIDApprove Approve the plan of a change request. Authors cannot approve it
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14404,7 +14798,7 @@ func (c *Client) PostRequestsIDApprove(ctx context.Context, id string, params *P
 	return c.Client.Do(req)
 }
 
-// GetRequestsIDDiff What publishing it now would change
+// GetRequestsIDDiff Show what publishing the change request would change now
 //
 // Corresponds with GET /api/v1/requests/{id}/diff (the `GetRequestsIDDiff` operationId).
 func (c *Client) GetRequestsIDDiff(ctx context.Context, id string, params *GetRequestsIDDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14419,7 +14813,7 @@ func (c *Client) GetRequestsIDDiff(ctx context.Context, id string, params *GetRe
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDPublishWithBody Publish what is approved: a job like any other
+// PostRequestsIDPublishWithBody Publish an approved change request as a job
 //
 // Takes any type of body and a specified content type.
 //
@@ -14436,7 +14830,7 @@ func (c *Client) PostRequestsIDPublishWithBody(ctx context.Context, id string, p
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDPublish Publish what is approved: a job like any other
+// PostRequestsIDPublish Publish an approved change request as a job
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14453,7 +14847,7 @@ func (c *Client) PostRequestsIDPublish(ctx context.Context, id string, params *P
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDRejectWithBody Send it back, with a reason
+// PostRequestsIDRejectWithBody Reject a change request, with a reason
 //
 // Takes any type of body and a specified content type.
 //
@@ -14470,7 +14864,7 @@ func (c *Client) PostRequestsIDRejectWithBody(ctx context.Context, id string, pa
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDReject Send it back, with a reason
+// PostRequestsIDReject Reject a change request, with a reason
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14487,7 +14881,7 @@ func (c *Client) PostRequestsIDReject(ctx context.Context, id string, params *Po
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDSubmitWithBody Ask for reviews; a stale one is compiled anew
+// PostRequestsIDSubmitWithBody Submit a change request for review. Central recompiles a stale request
 //
 // Takes any type of body and a specified content type.
 //
@@ -14504,7 +14898,7 @@ func (c *Client) PostRequestsIDSubmitWithBody(ctx context.Context, id string, pa
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDSubmit Ask for reviews; a stale one is compiled anew
+// PostRequestsIDSubmit Submit a change request for review. Central recompiles a stale request
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14521,7 +14915,7 @@ func (c *Client) PostRequestsIDSubmit(ctx context.Context, id string, params *Po
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDWithdrawWithBody Give it up
+// PostRequestsIDWithdrawWithBody Withdraw a change request
 //
 // Takes any type of body and a specified content type.
 //
@@ -14538,7 +14932,7 @@ func (c *Client) PostRequestsIDWithdrawWithBody(ctx context.Context, id string, 
 	return c.Client.Do(req)
 }
 
-// PostRequestsIDWithdraw Give it up
+// PostRequestsIDWithdraw Withdraw a change request
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14555,7 +14949,7 @@ func (c *Client) PostRequestsIDWithdraw(ctx context.Context, id string, params *
 	return c.Client.Do(req)
 }
 
-// GetRules Every Rule
+// GetRules List rules
 //
 // Corresponds with GET /api/v1/rules (the `GetRules` operationId).
 func (c *Client) GetRules(ctx context.Context, params *GetRulesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14570,7 +14964,7 @@ func (c *Client) GetRules(ctx context.Context, params *GetRulesParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// DeleteRulesName Delete a Rule
+// DeleteRulesName Delete one Rule
 //
 // Corresponds with DELETE /api/v1/rules/{name} (the `DeleteRulesName` operationId).
 func (c *Client) DeleteRulesName(ctx context.Context, name string, params *DeleteRulesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14585,7 +14979,7 @@ func (c *Client) DeleteRulesName(ctx context.Context, name string, params *Delet
 	return c.Client.Do(req)
 }
 
-// GetRulesName One Rule
+// GetRulesName Get one Rule
 //
 // Corresponds with GET /api/v1/rules/{name} (the `GetRulesName` operationId).
 func (c *Client) GetRulesName(ctx context.Context, name string, params *GetRulesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14600,7 +14994,7 @@ func (c *Client) GetRulesName(ctx context.Context, name string, params *GetRules
 	return c.Client.Do(req)
 }
 
-// GetSchemas Every Schema
+// GetSchemas List schemas
 //
 // Corresponds with GET /api/v1/schemas (the `GetSchemas` operationId).
 func (c *Client) GetSchemas(ctx context.Context, params *GetSchemasParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14615,7 +15009,7 @@ func (c *Client) GetSchemas(ctx context.Context, params *GetSchemasParams, reqEd
 	return c.Client.Do(req)
 }
 
-// DeleteSchemasName Delete a Schema
+// DeleteSchemasName Delete one Schema
 //
 // Corresponds with DELETE /api/v1/schemas/{name} (the `DeleteSchemasName` operationId).
 func (c *Client) DeleteSchemasName(ctx context.Context, name string, params *DeleteSchemasNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14630,7 +15024,7 @@ func (c *Client) DeleteSchemasName(ctx context.Context, name string, params *Del
 	return c.Client.Do(req)
 }
 
-// GetSchemasName One Schema
+// GetSchemasName Get one Schema
 //
 // Corresponds with GET /api/v1/schemas/{name} (the `GetSchemasName` operationId).
 func (c *Client) GetSchemasName(ctx context.Context, name string, params *GetSchemasNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14645,7 +15039,7 @@ func (c *Client) GetSchemasName(ctx context.Context, name string, params *GetSch
 	return c.Client.Do(req)
 }
 
-// GetSeal The keys that seal values
+// GetSeal List the keys for sealed values
 //
 // Corresponds with GET /api/v1/seal (the `GetSeal` operationId).
 func (c *Client) GetSeal(ctx context.Context, params *GetSealParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14660,7 +15054,7 @@ func (c *Client) GetSeal(ctx context.Context, params *GetSealParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// PostSealKeys A new key, which seals values from then on
+// PostSealKeys Create a key, and use it to seal new values
 //
 // Corresponds with POST /api/v1/seal/keys (the `PostSealKeys` operationId).
 func (c *Client) PostSealKeys(ctx context.Context, params *PostSealKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14675,7 +15069,7 @@ func (c *Client) PostSealKeys(ctx context.Context, params *PostSealKeysParams, r
 	return c.Client.Do(req)
 }
 
-// DeleteSealKeysID Take a key away that no value in use needs: what it sealed in the history is lost
+// DeleteSealKeysID Delete a key that no value in use needs. Historical values that it sealed become unreadable
 //
 // Corresponds with DELETE /api/v1/seal/keys/{id} (the `DeleteSealKeysID` operationId).
 func (c *Client) DeleteSealKeysID(ctx context.Context, id string, params *DeleteSealKeysIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14690,7 +15084,7 @@ func (c *Client) DeleteSealKeysID(ctx context.Context, id string, params *Delete
 	return c.Client.Do(req)
 }
 
-// PostSealRenewal Seal with the newest key what older ones sealed, and what its schema wants sealed
+// PostSealRenewal Re-encrypt sealed values with the newest key, and seal the values that their schemas require
 //
 // Corresponds with POST /api/v1/seal/renewal (the `PostSealRenewal` operationId).
 func (c *Client) PostSealRenewal(ctx context.Context, params *PostSealRenewalParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14705,7 +15099,7 @@ func (c *Client) PostSealRenewal(ctx context.Context, params *PostSealRenewalPar
 	return c.Client.Do(req)
 }
 
-// GetSearch Find names, keys, values, people and jobs; values that are sealed or look secret are not searched
+// GetSearch Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 //
 // Corresponds with GET /api/v1/search (the `GetSearch` operationId).
 func (c *Client) GetSearch(ctx context.Context, params *GetSearchParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14735,7 +15129,7 @@ func (c *Client) DeleteSession(ctx context.Context, params *DeleteSessionParams,
 	return c.Client.Do(req)
 }
 
-// GetSession Who is signed in
+// GetSession Get the current session
 //
 // Corresponds with GET /api/v1/session (the `GetSession` operationId).
 func (c *Client) GetSession(ctx context.Context, params *GetSessionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14750,7 +15144,7 @@ func (c *Client) GetSession(ctx context.Context, params *GetSessionParams, reqEd
 	return c.Client.Do(req)
 }
 
-// PostSessionWithBody Sign a browser in: sets a cookie
+// PostSessionWithBody Sign in a browser and set a session cookie
 //
 // Takes any type of body and a specified content type.
 //
@@ -14767,7 +15161,7 @@ func (c *Client) PostSessionWithBody(ctx context.Context, params *PostSessionPar
 	return c.Client.Do(req)
 }
 
-// PostSession Sign a browser in: sets a cookie
+// PostSession Sign in a browser and set a session cookie
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14784,7 +15178,7 @@ func (c *Client) PostSession(ctx context.Context, params *PostSessionParams, bod
 	return c.Client.Do(req)
 }
 
-// PostSessionCodes A code that signs one browser in for who asks, once, within ten minutes
+// PostSessionCodes Create a single-use browser sign-in code for the caller, valid for 10 minutes
 //
 // Corresponds with POST /api/v1/session/codes (the `PostSessionCodes` operationId).
 func (c *Client) PostSessionCodes(ctx context.Context, params *PostSessionCodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14799,7 +15193,7 @@ func (c *Client) PostSessionCodes(ctx context.Context, params *PostSessionCodesP
 	return c.Client.Do(req)
 }
 
-// PostSessionContinueWithBody Go on with a session that was begun at another central: sets the same cookie here
+// PostSessionContinueWithBody Redeem a failover ticket and set the same session cookie on this central
 //
 // Takes any type of body and a specified content type.
 //
@@ -14816,7 +15210,7 @@ func (c *Client) PostSessionContinueWithBody(ctx context.Context, params *PostSe
 	return c.Client.Do(req)
 }
 
-// PostSessionContinue Go on with a session that was begun at another central: sets the same cookie here
+// PostSessionContinue Redeem a failover ticket and set the same session cookie on this central
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14833,7 +15227,7 @@ func (c *Client) PostSessionContinue(ctx context.Context, params *PostSessionCon
 	return c.Client.Do(req)
 }
 
-// PostSessionTickets What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is
+// PostSessionTickets Create a failover ticket that continues this session on another central, and list those centrals
 //
 // Corresponds with POST /api/v1/session/tickets (the `PostSessionTickets` operationId).
 func (c *Client) PostSessionTickets(ctx context.Context, params *PostSessionTicketsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14848,7 +15242,7 @@ func (c *Client) PostSessionTickets(ctx context.Context, params *PostSessionTick
 	return c.Client.Do(req)
 }
 
-// GetSignIn Where people can sign in besides here
+// GetSignIn Get the SSO identity provider, if one is configured
 //
 // Corresponds with GET /api/v1/sign-in (the `GetSignIn` operationId).
 func (c *Client) GetSignIn(ctx context.Context, params *GetSignInParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14863,7 +15257,7 @@ func (c *Client) GetSignIn(ctx context.Context, params *GetSignInParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// PostSignInWithBody The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+// PostSignInWithBody Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 //
 // Takes any type of body and a specified content type.
 //
@@ -14880,7 +15274,7 @@ func (c *Client) PostSignInWithBody(ctx context.Context, params *PostSignInParam
 	return c.Client.Do(req)
 }
 
-// PostSignIn The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+// PostSignIn Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14897,7 +15291,7 @@ func (c *Client) PostSignIn(ctx context.Context, params *PostSignInParams, body 
 	return c.Client.Do(req)
 }
 
-// GetSources Sources, and what was last read from them; for callers who may see all of it
+// GetSources List sources with their sync status. Includes only sources whose resources the caller can all view
 //
 // Corresponds with GET /api/v1/sources (the `GetSources` operationId).
 func (c *Client) GetSources(ctx context.Context, params *GetSourcesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14912,7 +15306,7 @@ func (c *Client) GetSources(ctx context.Context, params *GetSourcesParams, reqEd
 	return c.Client.Do(req)
 }
 
-// DeleteSourcesName Stop following a source; its documents stay, and can be edited by hand
+// DeleteSourcesName Delete a source. Its resources remain and can be edited manually
 //
 // Corresponds with DELETE /api/v1/sources/{name} (the `DeleteSourcesName` operationId).
 func (c *Client) DeleteSourcesName(ctx context.Context, name string, params *DeleteSourcesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14927,7 +15321,7 @@ func (c *Client) DeleteSourcesName(ctx context.Context, name string, params *Del
 	return c.Client.Do(req)
 }
 
-// GetSourcesName One source
+// GetSourcesName Get a source
 //
 // Corresponds with GET /api/v1/sources/{name} (the `GetSourcesName` operationId).
 func (c *Client) GetSourcesName(ctx context.Context, name string, params *GetSourcesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14942,7 +15336,7 @@ func (c *Client) GetSourcesName(ctx context.Context, name string, params *GetSou
 	return c.Client.Do(req)
 }
 
-// PostSourcesNameSync Look at a source now, and wait; `source.status.state` says whether all was taken
+// PostSourcesNameSync Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete
 //
 // Corresponds with POST /api/v1/sources/{name}/sync (the `PostSourcesNameSync` operationId).
 func (c *Client) PostSourcesNameSync(ctx context.Context, name string, params *PostSourcesNameSyncParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14957,7 +15351,7 @@ func (c *Client) PostSourcesNameSync(ctx context.Context, name string, params *P
 	return c.Client.Do(req)
 }
 
-// GetTeams Every Team
+// GetTeams List teams
 //
 // Corresponds with GET /api/v1/teams (the `GetTeams` operationId).
 func (c *Client) GetTeams(ctx context.Context, params *GetTeamsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14972,7 +15366,7 @@ func (c *Client) GetTeams(ctx context.Context, params *GetTeamsParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// DeleteTeamsName Delete a Team
+// DeleteTeamsName Delete one Team
 //
 // Corresponds with DELETE /api/v1/teams/{name} (the `DeleteTeamsName` operationId).
 func (c *Client) DeleteTeamsName(ctx context.Context, name string, params *DeleteTeamsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14987,7 +15381,7 @@ func (c *Client) DeleteTeamsName(ctx context.Context, name string, params *Delet
 	return c.Client.Do(req)
 }
 
-// GetTeamsName One Team
+// GetTeamsName Get one Team
 //
 // Corresponds with GET /api/v1/teams/{name} (the `GetTeamsName` operationId).
 func (c *Client) GetTeamsName(ctx context.Context, name string, params *GetTeamsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15002,7 +15396,7 @@ func (c *Client) GetTeamsName(ctx context.Context, name string, params *GetTeams
 	return c.Client.Do(req)
 }
 
-// GetTeamsNameQuotas The quotas of the namespaces where a team may order, and of those above them
+// GetTeamsNameQuotas List the quotas of the Namespaces where a team may deploy, and of their parents
 //
 // Corresponds with GET /api/v1/teams/{name}/quotas (the `GetTeamsNameQuotas` operationId).
 func (c *Client) GetTeamsNameQuotas(ctx context.Context, name string, params *GetTeamsNameQuotasParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15017,7 +15411,7 @@ func (c *Client) GetTeamsNameQuotas(ctx context.Context, name string, params *Ge
 	return c.Client.Do(req)
 }
 
-// PostTeamsNameValidateWithBody All that would refuse these orders of a member of this team; nothing is changed
+// PostTeamsNameValidateWithBody Validate deployments as a member of this team, without changing anything
 //
 // Takes any type of body and a specified content type.
 //
@@ -15034,7 +15428,7 @@ func (c *Client) PostTeamsNameValidateWithBody(ctx context.Context, name string,
 	return c.Client.Do(req)
 }
 
-// PostTeamsNameValidate All that would refuse these orders of a member of this team; nothing is changed
+// PostTeamsNameValidate Validate deployments as a member of this team, without changing anything
 //
 // Takes a body of the `application/json` content type.
 //
@@ -15051,7 +15445,7 @@ func (c *Client) PostTeamsNameValidate(ctx context.Context, name string, params 
 	return c.Client.Do(req)
 }
 
-// PostThaw End a freeze
+// PostThaw Thaw the cluster
 //
 // Corresponds with POST /api/v1/thaw (the `PostThaw` operationId).
 func (c *Client) PostThaw(ctx context.Context, params *PostThawParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15066,7 +15460,7 @@ func (c *Client) PostThaw(ctx context.Context, params *PostThawParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// GetTokens Tokens
+// GetTokens List join tokens
 //
 // Corresponds with GET /api/v1/tokens (the `GetTokens` operationId).
 func (c *Client) GetTokens(ctx context.Context, params *GetTokensParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15081,7 +15475,7 @@ func (c *Client) GetTokens(ctx context.Context, params *GetTokensParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// PostTokensWithBody Create a token that binds labels, adds a group, or both; its secret is in this answer only
+// PostTokensWithBody Create a join token for labels, a group, or both. The secret is returned only once
 //
 // Takes any type of body and a specified content type.
 //
@@ -15098,7 +15492,7 @@ func (c *Client) PostTokensWithBody(ctx context.Context, params *PostTokensParam
 	return c.Client.Do(req)
 }
 
-// PostTokens Create a token that binds labels, adds a group, or both; its secret is in this answer only
+// PostTokens Create a join token for labels, a group, or both. The secret is returned only once
 //
 // Takes a body of the `application/json` content type.
 //
@@ -15115,7 +15509,7 @@ func (c *Client) PostTokens(ctx context.Context, params *PostTokensParams, body 
 	return c.Client.Do(req)
 }
 
-// DeleteTokensID Revoke a token
+// DeleteTokensID Revoke a join token
 //
 // Corresponds with DELETE /api/v1/tokens/{id} (the `DeleteTokensID` operationId).
 func (c *Client) DeleteTokensID(ctx context.Context, id string, params *DeleteTokensIDParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15130,7 +15524,7 @@ func (c *Client) DeleteTokensID(ctx context.Context, id string, params *DeleteTo
 	return c.Client.Do(req)
 }
 
-// PostValidateDependenciesWithBody All that would refuse these orders; nothing is changed
+// PostValidateDependenciesWithBody Validate deployments without changing anything
 //
 // Takes any type of body and a specified content type.
 //
@@ -15147,7 +15541,7 @@ func (c *Client) PostValidateDependenciesWithBody(ctx context.Context, params *P
 	return c.Client.Do(req)
 }
 
-// PostValidateDependencies All that would refuse these orders; nothing is changed
+// PostValidateDependencies Validate deployments without changing anything
 //
 // Takes a body of the `application/json` content type.
 //
@@ -15164,7 +15558,7 @@ func (c *Client) PostValidateDependencies(ctx context.Context, params *PostValid
 	return c.Client.Do(req)
 }
 
-// GetWhoami Who this key speaks for, and what keeps them from something
+// GetWhoami Get the caller's identity and permissions
 //
 // Corresponds with GET /api/v1/whoami (the `GetWhoami` operationId).
 func (c *Client) GetWhoami(ctx context.Context, params *GetWhoamiParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15179,7 +15573,7 @@ func (c *Client) GetWhoami(ctx context.Context, params *GetWhoamiParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetDocsReferenceErrorsPage What an error code means and what to do
+// GetDocsReferenceErrorsPage Get the documentation of an error code
 //
 // Corresponds with GET /docs/reference/errors/{page} (the `GetDocsReferenceErrorsPage` operationId).
 func (c *Client) GetDocsReferenceErrorsPage(ctx context.Context, page string, params *GetDocsReferenceErrorsPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15194,7 +15588,7 @@ func (c *Client) GetDocsReferenceErrorsPage(ctx context.Context, page string, pa
 	return c.Client.Do(req)
 }
 
-// GetHealth Whether the process lives
+// GetHealth Check liveness
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, params *GetHealthParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15209,7 +15603,7 @@ func (c *Client) GetHealth(ctx context.Context, params *GetHealthParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetHealthReady Whether this central can serve, with a line for each check
+// GetHealthReady Check readiness, with the result of each check
 //
 // Corresponds with GET /health/ready (the `GetHealthReady` operationId).
 func (c *Client) GetHealthReady(ctx context.Context, params *GetHealthReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15224,7 +15618,7 @@ func (c *Client) GetHealthReady(ctx context.Context, params *GetHealthReadyParam
 	return c.Client.Do(req)
 }
 
-// GetMetrics Metrics in the Prometheus text format
+// GetMetrics Get metrics in the Prometheus text format
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, params *GetMetricsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -23385,6 +23779,110 @@ func NewGetGroupsNameRevisionsRevisionCourseRequest(server string, name string, 
 	}
 
 	operationPath := "/api/v1/groups/" + pathParam0 + "/revisions/" + pathParam1 + "/course"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Node != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "node", *params.Node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.At != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", *params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetGroupsNameRevisionsRevisionTimelineRequest constructs an http.Request for the GetGroupsNameRevisionsRevisionTimeline method
+func NewGetGroupsNameRevisionsRevisionTimelineRequest(server string, name string, revision int64, params *GetGroupsNameRevisionsRevisionTimelineParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = pathSegment("simple", false, "revision", revision, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/groups/" + pathParam0 + "/revisions/" + pathParam1 + "/timeline"
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -33456,378 +33954,378 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
-	// GetActorsWithResponse All actors, by address
+	// GetActorsWithResponse List actors, sorted by address
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/actors (the `GetActors` operationId).
 	GetActorsWithResponse(ctx context.Context, params *GetActorsParams, reqEditors ...RequestEditorFn) (*GetActorsResponse, error)
 
-	// GetActorsAddressWithResponse One actor with its state and its machine, now or after any record
+	// GetActorsAddressWithResponse Get an actor with its state and statechart, now or at a past record
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/actors/{address} (the `GetActorsAddress` operationId).
 	GetActorsAddressWithResponse(ctx context.Context, address string, params *GetActorsAddressParams, reqEditors ...RequestEditorFn) (*GetActorsAddressResponse, error)
 
-	// GetActorsAddressEventsWithResponse What the journal tells of one actor, newest first; a page may be short and still have a next
+	// GetActorsAddressEventsWithResponse List the journal history of an actor, newest first. A short page can still have a next page
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/actors/{address}/events (the `GetActorsAddressEvents` operationId).
 	GetActorsAddressEventsWithResponse(ctx context.Context, address string, params *GetActorsAddressEventsParams, reqEditors ...RequestEditorFn) (*GetActorsAddressEventsResponse, error)
 
-	// GetAdminAuditNamespaceWithResponse Who changed what at a path and below it, with the values before and after; newest first
+	// GetAdminAuditNamespaceWithResponse List changes at and below a path, with their authors and old and new values, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/admin/audit/{namespace} (the `GetAdminAuditNamespace` operationId).
 	GetAdminAuditNamespaceWithResponse(ctx context.Context, namespace string, params *GetAdminAuditNamespaceParams, reqEditors ...RequestEditorFn) (*GetAdminAuditNamespaceResponse, error)
 
-	// PostAdminRollbackWithBodyWithResponse Bring back what a ConfigSet had: a new version, rolled out like any other
+	// PostAdminRollbackWithBodyWithResponse Restore an earlier version of a ConfigSet as a new version, and roll it out
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/admin/rollback (the `PostAdminRollback` operationId).
 	PostAdminRollbackWithBodyWithResponse(ctx context.Context, params *PostAdminRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostAdminRollbackResponse, error)
 
-	// PostAdminRollbackWithResponse Bring back what a ConfigSet had: a new version, rolled out like any other
+	// PostAdminRollbackWithResponse Restore an earlier version of a ConfigSet as a new version, and roll it out
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/admin/rollback (the `PostAdminRollback` operationId).
 	PostAdminRollbackWithResponse(ctx context.Context, params *PostAdminRollbackParams, body PostAdminRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostAdminRollbackResponse, error)
 
-	// GetAdminStatusWithResponse Health of the cluster, and who leads it
+	// GetAdminStatusWithResponse Get the cluster health and the current leader
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/admin/status (the `GetAdminStatus` operationId).
 	GetAdminStatusWithResponse(ctx context.Context, params *GetAdminStatusParams, reqEditors ...RequestEditorFn) (*GetAdminStatusResponse, error)
 
-	// GetAlertsWithResponse Alerts, the newest first
+	// GetAlertsWithResponse List alerts, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/alerts (the `GetAlerts` operationId).
 	GetAlertsWithResponse(ctx context.Context, params *GetAlertsParams, reqEditors ...RequestEditorFn) (*GetAlertsResponse, error)
 
-	// PostAlertsTestWithResponse Send a test to each receiver of alerts, and tell what each answered
+	// PostAlertsTestWithResponse Send a test notification to each alert receiver and return the results
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/alerts/test (the `PostAlertsTest` operationId).
 	PostAlertsTestWithResponse(ctx context.Context, params *PostAlertsTestParams, reqEditors ...RequestEditorFn) (*PostAlertsTestResponse, error)
 
-	// GetAnalyticsAnomaliesWithResponse What was found out of the ordinary, the newest first
+	// GetAnalyticsAnomaliesWithResponse List detected anomalies, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/analytics/anomalies (the `GetAnalyticsAnomalies` operationId).
 	GetAnalyticsAnomaliesWithResponse(ctx context.Context, params *GetAnalyticsAnomaliesParams, reqEditors ...RequestEditorFn) (*GetAnalyticsAnomaliesResponse, error)
 
-	// GetAnalyticsNodesWithResponse Every node as it is now
+	// GetAnalyticsNodesWithResponse List the current health of all nodes
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/analytics/nodes (the `GetAnalyticsNodes` operationId).
 	GetAnalyticsNodesWithResponse(ctx context.Context, params *GetAnalyticsNodesParams, reqEditors ...RequestEditorFn) (*GetAnalyticsNodesResponse, error)
 
-	// GetAnalyticsPlatformsWithResponse Where nodes stand: cloud or on-premises, with their nodes counted
+	// GetAnalyticsPlatformsWithResponse Count nodes by environment: cloud or on-premises
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/analytics/platforms (the `GetAnalyticsPlatforms` operationId).
 	GetAnalyticsPlatformsWithResponse(ctx context.Context, params *GetAnalyticsPlatformsParams, reqEditors ...RequestEditorFn) (*GetAnalyticsPlatformsResponse, error)
 
-	// GetAnalyticsVersionsWithResponse Versions of agents, with their nodes counted
+	// GetAnalyticsVersionsWithResponse Count nodes by agent version
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/analytics/versions (the `GetAnalyticsVersions` operationId).
 	GetAnalyticsVersionsWithResponse(ctx context.Context, params *GetAnalyticsVersionsParams, reqEditors ...RequestEditorFn) (*GetAnalyticsVersionsResponse, error)
 
-	// PostApplyWithBodyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApplyWithBodyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApplyWithBodyWithResponse(ctx context.Context, params *PostApplyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostApplyResponse, error)
 
-	// PostApplyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApplyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApplyWithResponse(ctx context.Context, params *PostApplyParams, body PostApplyJSONRequestBody, reqEditors ...RequestEditorFn) (*PostApplyResponse, error)
 
-	// PostApplyWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+	// PostApplyWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apply (the `PostApply` operationId).
 	PostApplyWithApplicationVndKonorSourcesPlusJSONBodyWithResponse(ctx context.Context, params *PostApplyParams, body PostApplyApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*PostApplyResponse, error)
 
-	// GetAppsWithResponse Applications from Git on all servers
+	// GetAppsWithResponse List the Git-deployed applications on all servers
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/apps (the `GetApps` operationId).
 	GetAppsWithResponse(ctx context.Context, params *GetAppsParams, reqEditors ...RequestEditorFn) (*GetAppsResponse, error)
 
-	// GetAppsNodeNameWithResponse One application on one server
+	// GetAppsNodeNameWithResponse Get an application on a server
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/apps/{node}/{name} (the `GetAppsNodeName` operationId).
 	GetAppsNodeNameWithResponse(ctx context.Context, node string, name string, params *GetAppsNodeNameParams, reqEditors ...RequestEditorFn) (*GetAppsNodeNameResponse, error)
 
-	// PostAppsNodeNameRetryWithResponse Try content again that did not become healthy
+	// PostAppsNodeNameRetryWithResponse Retry a release that did not become healthy
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/retry (the `PostAppsNodeNameRetry` operationId).
 	PostAppsNodeNameRetryWithResponse(ctx context.Context, node string, name string, params *PostAppsNodeNameRetryParams, reqEditors ...RequestEditorFn) (*PostAppsNodeNameRetryResponse, error)
 
-	// PostAppsNodeNameRollbackWithBodyWithResponse Go back to a release that was healthy, and stay there
+	// PostAppsNodeNameRollbackWithBodyWithResponse Roll an application back to a healthy release and pin it
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/rollback (the `PostAppsNodeNameRollback` operationId).
 	PostAppsNodeNameRollbackWithBodyWithResponse(ctx context.Context, node string, name string, params *PostAppsNodeNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostAppsNodeNameRollbackResponse, error)
 
-	// PostAppsNodeNameRollbackWithResponse Go back to a release that was healthy, and stay there
+	// PostAppsNodeNameRollbackWithResponse Roll an application back to a healthy release and pin it
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/rollback (the `PostAppsNodeNameRollback` operationId).
 	PostAppsNodeNameRollbackWithResponse(ctx context.Context, node string, name string, params *PostAppsNodeNameRollbackParams, body PostAppsNodeNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostAppsNodeNameRollbackResponse, error)
 
-	// PostAppsNodeNameUnpinWithResponse Follow the repository again
+	// PostAppsNodeNameUnpinWithResponse Unpin an application so that it follows the repository again
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/apps/{node}/{name}/unpin (the `PostAppsNodeNameUnpin` operationId).
 	PostAppsNodeNameUnpinWithResponse(ctx context.Context, node string, name string, params *PostAppsNodeNameUnpinParams, reqEditors ...RequestEditorFn) (*PostAppsNodeNameUnpinResponse, error)
 
-	// GetAuditWithResponse Who did what, newest first
+	// GetAuditWithResponse List audit log entries, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/audit (the `GetAudit` operationId).
 	GetAuditWithResponse(ctx context.Context, params *GetAuditParams, reqEditors ...RequestEditorFn) (*GetAuditResponse, error)
 
-	// GetCatalogWithResponse The offers that the caller's teams may order
+	// GetCatalogWithResponse List the offers that the caller's teams may deploy
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/catalog (the `GetCatalog` operationId).
 	GetCatalogWithResponse(ctx context.Context, params *GetCatalogParams, reqEditors ...RequestEditorFn) (*GetCatalogResponse, error)
 
-	// GetCatalogNameWithResponse One offer, with its form
+	// GetCatalogNameWithResponse Get an offer with its form
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 	GetCatalogNameWithResponse(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*GetCatalogNameResponse, error)
 
-	// PostCatalogNameRollbackWithBodyWithResponse Take this version back from all that upgrades brought it to, each through its gate
+	// PostCatalogNameRollbackWithBodyWithResponse Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
 	PostCatalogNameRollbackWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error)
 
-	// PostCatalogNameRollbackWithResponse Take this version back from all that upgrades brought it to, each through its gate
+	// PostCatalogNameRollbackWithResponse Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
 	PostCatalogNameRollbackWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error)
 
-	// GetCatalogNameRolloutWithResponse The upgrade of an offer's deployments: its waves, and who is behind
+	// GetCatalogNameRolloutWithResponse Get the upgrade of an offer, with its waves and outdated deployments
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
 	GetCatalogNameRolloutWithResponse(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*GetCatalogNameRolloutResponse, error)
 
-	// PostCatalogNameRolloutAbortWithBodyWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+	// PostCatalogNameRolloutAbortWithBodyWithResponse Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
 	PostCatalogNameRolloutAbortWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error)
 
-	// PostCatalogNameRolloutAbortWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+	// PostCatalogNameRolloutAbortWithResponse Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
 	PostCatalogNameRolloutAbortWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error)
 
-	// PostCatalogNameRolloutPauseWithBodyWithResponse Place no further order; those that are placed go on
+	// PostCatalogNameRolloutPauseWithBodyWithResponse Pause the upgrade. Operations that have started continue
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
 	PostCatalogNameRolloutPauseWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error)
 
-	// PostCatalogNameRolloutPauseWithResponse Place no further order; those that are placed go on
+	// PostCatalogNameRolloutPauseWithResponse Pause the upgrade. Operations that have started continue
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
 	PostCatalogNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error)
 
-	// PostCatalogNameRolloutPromoteWithBodyWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	// PostCatalogNameRolloutPromoteWithBodyWithResponse Start the next wave, or continue without the blocked deployments. This does not approve any plan
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
 	PostCatalogNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error)
 
-	// PostCatalogNameRolloutPromoteWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	// PostCatalogNameRolloutPromoteWithResponse Start the next wave, or continue without the blocked deployments. This does not approve any plan
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
 	PostCatalogNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error)
 
-	// PostCatalogNameRolloutResumeWithBodyWithResponse Go on with a paused upgrade
+	// PostCatalogNameRolloutResumeWithBodyWithResponse Resume a paused upgrade
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
 	PostCatalogNameRolloutResumeWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error)
 
-	// PostCatalogNameRolloutResumeWithResponse Go on with a paused upgrade
+	// PostCatalogNameRolloutResumeWithResponse Resume a paused upgrade
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
 	PostCatalogNameRolloutResumeWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error)
 
-	// PostCatalogNameRolloutRetryWithBodyWithResponse Upgrade again those that are still behind
+	// PostCatalogNameRolloutRetryWithBodyWithResponse Retry the upgrade for the deployments that are still outdated
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
 	PostCatalogNameRolloutRetryWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error)
 
-	// PostCatalogNameRolloutRetryWithResponse Upgrade again those that are still behind
+	// PostCatalogNameRolloutRetryWithResponse Retry the upgrade for the deployments that are still outdated
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
 	PostCatalogNameRolloutRetryWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error)
 
-	// PostCatalogNameRolloutStartWithBodyWithResponse Bring the offer's newest version to its deployments, in waves
+	// PostCatalogNameRolloutStartWithBodyWithResponse Upgrade an offer's deployments to its latest version, in waves
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
 	PostCatalogNameRolloutStartWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error)
 
-	// PostCatalogNameRolloutStartWithResponse Bring the offer's newest version to its deployments, in waves
+	// PostCatalogNameRolloutStartWithResponse Upgrade an offer's deployments to its latest version, in waves
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
 	PostCatalogNameRolloutStartWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error)
 
-	// GetCentralsWithResponse The centrals of this cluster: who leads, who follows, how far behind
+	// GetCentralsWithResponse List the centrals with their roles and replication lag
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/centrals (the `GetCentrals` operationId).
 	GetCentralsWithResponse(ctx context.Context, params *GetCentralsParams, reqEditors ...RequestEditorFn) (*GetCentralsResponse, error)
 
-	// PostCentralsAnnounceWithBodyWithResponse Tell agents where central is about to move; no address takes that back
+	// PostCentralsAnnounceWithBodyWithResponse Announce central's future addresses to agents. An empty list withdraws the announcement
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/centrals/announce (the `PostCentralsAnnounce` operationId).
 	PostCentralsAnnounceWithBodyWithResponse(ctx context.Context, params *PostCentralsAnnounceParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCentralsAnnounceResponse, error)
 
-	// PostCentralsAnnounceWithResponse Tell agents where central is about to move; no address takes that back
+	// PostCentralsAnnounceWithResponse Announce central's future addresses to agents. An empty list withdraws the announcement
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/centrals/announce (the `PostCentralsAnnounce` operationId).
 	PostCentralsAnnounceWithResponse(ctx context.Context, params *PostCentralsAnnounceParams, body PostCentralsAnnounceJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCentralsAnnounceResponse, error)
 
-	// PostCentralsHandOverWithBodyWithResponse Give the lead to another central; answered when that one leads
+	// PostCentralsHandOverWithBodyWithResponse Hand leadership over to another central, and wait until it is the leader
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/centrals/hand-over (the `PostCentralsHandOver` operationId).
 	PostCentralsHandOverWithBodyWithResponse(ctx context.Context, params *PostCentralsHandOverParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCentralsHandOverResponse, error)
 
-	// PostCentralsHandOverWithResponse Give the lead to another central; answered when that one leads
+	// PostCentralsHandOverWithResponse Hand leadership over to another central, and wait until it is the leader
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/centrals/hand-over (the `PostCentralsHandOver` operationId).
 	PostCentralsHandOverWithResponse(ctx context.Context, params *PostCentralsHandOverParams, body PostCentralsHandOverJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCentralsHandOverResponse, error)
 
-	// GetChecksWithResponse Every Check
+	// GetChecksWithResponse List checks
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/checks (the `GetChecks` operationId).
 	GetChecksWithResponse(ctx context.Context, params *GetChecksParams, reqEditors ...RequestEditorFn) (*GetChecksResponse, error)
 
-	// DeleteChecksNameWithResponse Delete a Check
+	// DeleteChecksNameWithResponse Delete one Check
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/checks/{name} (the `DeleteChecksName` operationId).
 	DeleteChecksNameWithResponse(ctx context.Context, name string, params *DeleteChecksNameParams, reqEditors ...RequestEditorFn) (*DeleteChecksNameResponse, error)
 
-	// GetChecksNameWithResponse One Check
+	// GetChecksNameWithResponse Get one Check
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 	GetChecksNameWithResponse(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*GetChecksNameResponse, error)
 
-	// GetConfigWithResponse All ConfigSets
+	// GetConfigWithResponse List ConfigSets
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/config (the `GetConfig` operationId).
 	GetConfigWithResponse(ctx context.Context, params *GetConfigParams, reqEditors ...RequestEditorFn) (*GetConfigResponse, error)
 
-	// GetConfigListWithResponse All ConfigSets
+	// GetConfigListWithResponse List ConfigSets
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/config/ (the `GetConfigList` operationId).
 	GetConfigListWithResponse(ctx context.Context, params *GetConfigListParams, reqEditors ...RequestEditorFn) (*GetConfigListResponse, error)
 
-	// DeleteConfigPathListWithResponse Remove a whole ConfigSet that no group lists
+	// DeleteConfigPathListWithResponse Delete a ConfigSet that no group uses
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/config/{path}/ (the `DeleteConfigPathList` operationId).
 	DeleteConfigPathListWithResponse(ctx context.Context, path string, params *DeleteConfigPathListParams, reqEditors ...RequestEditorFn) (*DeleteConfigPathListResponse, error)
 
-	// GetConfigPathListWithResponse The declared head of a path, or with `recursive` the ConfigSets at and below it
+	// GetConfigPathListWithResponse Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/config/{path}/ (the `GetConfigPathList` operationId).
 	GetConfigPathListWithResponse(ctx context.Context, path string, params *GetConfigPathListParams, reqEditors ...RequestEditorFn) (*GetConfigPathListResponse, error)
 
-	// PatchConfigPathListWithBodyWithResponse Set and remove several keys of a path in one job; `If-Match` is the version of the path
+	// PatchConfigPathListWithBodyWithResponse Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /api/v1/config/{path}/ (the `PatchConfigPathList` operationId).
 	PatchConfigPathListWithBodyWithResponse(ctx context.Context, path string, params *PatchConfigPathListParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PatchConfigPathListResponse, error)
 
-	// PatchConfigPathListWithResponse Set and remove several keys of a path in one job; `If-Match` is the version of the path
+	// PatchConfigPathListWithResponse Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -33841,7 +34339,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /api/v1/config/{path}/{key} (the `DeleteConfigPathKey` operationId).
 	DeleteConfigPathKeyWithResponse(ctx context.Context, path string, key string, params *DeleteConfigPathKeyParams, reqEditors ...RequestEditorFn) (*DeleteConfigPathKeyResponse, error)
 
-	// GetConfigPathKeyWithResponse One key of the declared head, or of `version`
+	// GetConfigPathKeyWithResponse Get one key from the head version, or from `version`
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -33862,245 +34360,245 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /api/v1/config/{path}/{key} (the `PutConfigPathKey` operationId).
 	PutConfigPathKeyWithResponse(ctx context.Context, path string, key string, params *PutConfigPathKeyParams, body PutConfigPathKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*PutConfigPathKeyResponse, error)
 
-	// GetDependenciesWithResponse Which deployment refers to which, in the order of making
+	// GetDependenciesWithResponse Get the dependency graph of deployments, in creation order
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/dependencies (the `GetDependencies` operationId).
 	GetDependenciesWithResponse(ctx context.Context, params *GetDependenciesParams, reqEditors ...RequestEditorFn) (*GetDependenciesResponse, error)
 
-	// GetDependenciesGraphWithResponse Which deployment refers to which, in the order of making
+	// GetDependenciesGraphWithResponse Get the dependency graph of deployments, in creation order
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/dependencies/graph (the `GetDependenciesGraph` operationId).
 	GetDependenciesGraphWithResponse(ctx context.Context, params *GetDependenciesGraphParams, reqEditors ...RequestEditorFn) (*GetDependenciesGraphResponse, error)
 
-	// PostDeployWithBodyWithResponse Order an offer at a path, or change that order
+	// PostDeployWithBodyWithResponse Create or update a deployment
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeployWithBodyWithResponse(ctx context.Context, params *PostDeployParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeployResponse, error)
 
-	// PostDeployWithResponse Order an offer at a path, or change that order
+	// PostDeployWithResponse Create or update a deployment
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeployWithResponse(ctx context.Context, params *PostDeployParams, body PostDeployJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeployResponse, error)
 
-	// PostDeployPreviewWithBodyWithResponse Show the plan of an order; nothing is changed
+	// PostDeployPreviewWithBodyWithResponse Preview the plan for a deployment without changing anything
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
 	PostDeployPreviewWithBodyWithResponse(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error)
 
-	// PostDeployPreviewWithResponse Show the plan of an order; nothing is changed
+	// PostDeployPreviewWithResponse Preview the plan for a deployment without changing anything
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
 	PostDeployPreviewWithResponse(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error)
 
-	// GetDeploymentsWithResponse Deployments, and how many there are in each state
+	// GetDeploymentsWithResponse List deployments, with counts by state
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/deployments (the `GetDeployments` operationId).
 	GetDeploymentsWithResponse(ctx context.Context, params *GetDeploymentsParams, reqEditors ...RequestEditorFn) (*GetDeploymentsResponse, error)
 
-	// DeleteDeploymentsPathWithResponse Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone
+	// DeleteDeploymentsPathWithResponse Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/deployments/{path} (the `DeleteDeploymentsPath` operationId).
 	DeleteDeploymentsPathWithResponse(ctx context.Context, path string, params *DeleteDeploymentsPathParams, reqEditors ...RequestEditorFn) (*DeleteDeploymentsPathResponse, error)
 
-	// GetDeploymentsPathWithResponse One deployment
+	// GetDeploymentsPathWithResponse Get a deployment
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/deployments/{path} (the `GetDeploymentsPath` operationId).
 	GetDeploymentsPathWithResponse(ctx context.Context, path string, params *GetDeploymentsPathParams, reqEditors ...RequestEditorFn) (*GetDeploymentsPathResponse, error)
 
-	// PostDeploymentsPathRollbackWithBodyWithResponse Order what ran before; its plan passes the gate
+	// PostDeploymentsPathRollbackWithBodyWithResponse Roll back to the previous configuration. The usual plan approvals apply
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollback (the `PostDeploymentsPathRollback` operationId).
 	PostDeploymentsPathRollbackWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRollbackResponse, error)
 
-	// PostDeploymentsPathRollbackWithResponse Order what ran before; its plan passes the gate
+	// PostDeploymentsPathRollbackWithResponse Roll back to the previous configuration. The usual plan approvals apply
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollback (the `PostDeploymentsPathRollback` operationId).
 	PostDeploymentsPathRollbackWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRollbackParams, body PostDeploymentsPathRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRollbackResponse, error)
 
-	// PostDeploymentsPathRolloutAbortWithBodyWithResponse End what is ordered; an apply that has begun is stopped
+	// PostDeploymentsPathRolloutAbortWithBodyWithResponse Abort the current operation, and stop a running apply
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/abort (the `PostDeploymentsPathRolloutAbort` operationId).
 	PostDeploymentsPathRolloutAbortWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutAbortResponse, error)
 
-	// PostDeploymentsPathRolloutAbortWithResponse End what is ordered; an apply that has begun is stopped
+	// PostDeploymentsPathRolloutAbortWithResponse Abort the current operation, and stop a running apply
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/abort (the `PostDeploymentsPathRolloutAbort` operationId).
 	PostDeploymentsPathRolloutAbortWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutAbortParams, body PostDeploymentsPathRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutAbortResponse, error)
 
-	// PostDeploymentsPathRolloutPromoteWithBodyWithResponse Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+	// PostDeploymentsPathRolloutPromoteWithBodyWithResponse Approve the pending plan. In the state `unknown`, create a new plan
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/promote (the `PostDeploymentsPathRolloutPromote` operationId).
 	PostDeploymentsPathRolloutPromoteWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutPromoteResponse, error)
 
-	// PostDeploymentsPathRolloutPromoteWithResponse Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+	// PostDeploymentsPathRolloutPromoteWithResponse Approve the pending plan. In the state `unknown`, create a new plan
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/promote (the `PostDeploymentsPathRolloutPromote` operationId).
 	PostDeploymentsPathRolloutPromoteWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutPromoteParams, body PostDeploymentsPathRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutPromoteResponse, error)
 
-	// PostDeploymentsPathRolloutRetryWithBodyWithResponse Plan anew what is declared, and put drift right
+	// PostDeploymentsPathRolloutRetryWithBodyWithResponse Plan the deployment again and repair drift
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetryWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutRetryResponse, error)
 
-	// PostDeploymentsPathRolloutRetryWithResponse Plan anew what is declared, and put drift right
+	// PostDeploymentsPathRolloutRetryWithResponse Plan the deployment again and repair drift
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetryWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, body PostDeploymentsPathRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutRetryResponse, error)
 
-	// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePushWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error)
 
-	// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePushWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error)
 
-	// PostDiffWithBodyWithResponse What would change
+	// PostDiffWithBodyWithResponse Show what manifests would change
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithBodyWithResponse(ctx context.Context, params *PostDiffParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
-	// PostDiffWithResponse What would change
+	// PostDiffWithResponse Show what manifests would change
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithResponse(ctx context.Context, params *PostDiffParams, body PostDiffJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
-	// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse What would change
+	// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse(ctx context.Context, params *PostDiffParams, body PostDiffApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
-	// GetEnginePlansPathWithResponse The newest plan of a deployment's engine
+	// GetEnginePlansPathWithResponse Get the latest engine plan of a deployment
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 	GetEnginePlansPathWithResponse(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*GetEnginePlansPathResponse, error)
 
-	// GetEngineStatesPathWithResponse Read a deployment's engine state; needs the publisher role, and is audited
+	// GetEngineStatesPathWithResponse Get a deployment's engine state. Requires the publisher role and is recorded in the audit log
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 	GetEngineStatesPathWithResponse(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*GetEngineStatesPathResponse, error)
 
-	// GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
+	// GetEventsWithResponse Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/events (the `GetEvents` operationId).
 	GetEventsWithResponse(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*GetEventsResponse, error)
 
-	// GetFleetDiffWithResponse What nodes run that restored or copied data lacks: what taking over changes
+	// GetFleetDiffWithResponse Preview a takeover: compare the revisions on the nodes with restored or copied data
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/fleet/diff (the `GetFleetDiff` operationId).
 	GetFleetDiffWithResponse(ctx context.Context, params *GetFleetDiffParams, reqEditors ...RequestEditorFn) (*GetFleetDiffResponse, error)
 
-	// GetFreezeWithResponse Whether the cluster is frozen
+	// GetFreezeWithResponse Get the freeze status of the cluster
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/freeze (the `GetFreeze` operationId).
 	GetFreezeWithResponse(ctx context.Context, params *GetFreezeParams, reqEditors ...RequestEditorFn) (*GetFreezeResponse, error)
 
-	// PostFreezeWithResponse Freeze: stop all new stages
+	// PostFreezeWithResponse Freeze the cluster: pause all new rollouts
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/freeze (the `PostFreeze` operationId).
 	PostFreezeWithResponse(ctx context.Context, params *PostFreezeParams, reqEditors ...RequestEditorFn) (*PostFreezeResponse, error)
 
-	// GetGitopsHistoryWithResponse The commits of deployments, newest first, also of deleted ones; from the audit
+	// GetGitopsHistoryWithResponse List deployment commits from the audit log, newest first. Includes deleted deployments
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/gitops/history (the `GetGitopsHistory` operationId).
 	GetGitopsHistoryWithResponse(ctx context.Context, params *GetGitopsHistoryParams, reqEditors ...RequestEditorFn) (*GetGitopsHistoryResponse, error)
 
-	// GetGitopsStatusWithResponse All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last
+	// GetGitopsStatusWithResponse List all sources, and the deployments that are delivered to Git with their last Argo CD status
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/gitops/status (the `GetGitopsStatus` operationId).
 	GetGitopsStatusWithResponse(ctx context.Context, params *GetGitopsStatusParams, reqEditors ...RequestEditorFn) (*GetGitopsStatusResponse, error)
 
-	// PostGitopsSyncWithBodyWithResponse Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+	// PostGitopsSyncWithBodyWithResponse Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/gitops/sync (the `PostGitopsSync` operationId).
 	PostGitopsSyncWithBodyWithResponse(ctx context.Context, params *PostGitopsSyncParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGitopsSyncResponse, error)
 
-	// PostGitopsSyncWithResponse Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+	// PostGitopsSyncWithResponse Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/gitops/sync (the `PostGitopsSync` operationId).
 	PostGitopsSyncWithResponse(ctx context.Context, params *PostGitopsSyncParams, body PostGitopsSyncJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGitopsSyncResponse, error)
 
-	// GetGossipWithResponse Members of gossip as central sees them, and how far its keys are
+	// GetGossipWithResponse Get the gossip members and the key rotation status
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/gossip (the `GetGossip` operationId).
 	GetGossipWithResponse(ctx context.Context, params *GetGossipParams, reqEditors ...RequestEditorFn) (*GetGossipResponse, error)
 
-	// PostGossipRotationWithResponse Rotate the group key of gossip; no member is dropped
+	// PostGossipRotationWithResponse Rotate the gossip key without disconnecting members
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/gossip/rotation (the `PostGossipRotation` operationId).
 	PostGossipRotationWithResponse(ctx context.Context, params *PostGossipRotationParams, reqEditors ...RequestEditorFn) (*PostGossipRotationResponse, error)
 
-	// GetGroupsWithResponse Groups
+	// GetGroupsWithResponse List groups
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -34114,84 +34612,93 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /api/v1/groups/{name} (the `DeleteGroupsName` operationId).
 	DeleteGroupsNameWithResponse(ctx context.Context, name string, params *DeleteGroupsNameParams, reqEditors ...RequestEditorFn) (*DeleteGroupsNameResponse, error)
 
-	// GetGroupsNameWithResponse One group: what it committed, what it rolls out, what it holds back
+	// GetGroupsNameWithResponse Get a group with its committed revision, rollout and held paths
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name} (the `GetGroupsName` operationId).
 	GetGroupsNameWithResponse(ctx context.Context, name string, params *GetGroupsNameParams, reqEditors ...RequestEditorFn) (*GetGroupsNameResponse, error)
 
-	// GetGroupsNameDiffWithResponse What differs between two revisions
+	// GetGroupsNameDiffWithResponse Compare two revisions
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/diff (the `GetGroupsNameDiff` operationId).
 	GetGroupsNameDiffWithResponse(ctx context.Context, name string, params *GetGroupsNameDiffParams, reqEditors ...RequestEditorFn) (*GetGroupsNameDiffResponse, error)
 
-	// GetGroupsNameEffectiveWithResponse The effective configuration, committed or of `revision`, and where each value comes from
+	// GetGroupsNameEffectiveWithResponse Get the merged configuration of the committed revision or of `revision`, with the origin of each value
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 	GetGroupsNameEffectiveWithResponse(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*GetGroupsNameEffectiveResponse, error)
 
-	// GetGroupsNameNodesWithResponse How far each node of the group is
+	// GetGroupsNameNodesWithResponse List the nodes of a group with their rollout progress
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/nodes (the `GetGroupsNameNodes` operationId).
 	GetGroupsNameNodesWithResponse(ctx context.Context, name string, params *GetGroupsNameNodesParams, reqEditors ...RequestEditorFn) (*GetGroupsNameNodesResponse, error)
 
-	// GetGroupsNameRevisionsWithResponse The revisions of a group, newest first
+	// GetGroupsNameRevisionsWithResponse List the revisions of a group, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 	GetGroupsNameRevisionsWithResponse(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsResponse, error)
 
-	// GetGroupsNameRevisionsRevisionCourseWithResponse How the rollout of a revision went: waves, nodes, checks and decisions, with their times
+	// GetGroupsNameRevisionsRevisionCourseWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
+	//
+	// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	GetGroupsNameRevisionsRevisionCourseWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionCourseResponse, error)
 
-	// PostGroupsNameRollbackWithBodyWithResponse Roll back: a new revision that restores the pins of revision `to`, or of the one before
+	// GetGroupsNameRevisionsRevisionTimelineWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/timeline (the `GetGroupsNameRevisionsRevisionTimeline` operationId).
+	GetGroupsNameRevisionsRevisionTimelineWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionTimelineParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionTimelineResponse, error)
+
+	// PostGroupsNameRollbackWithBodyWithResponse Roll back: create a revision that restores revision `to`, or the previous revision
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollback (the `PostGroupsNameRollback` operationId).
 	PostGroupsNameRollbackWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRollbackResponse, error)
 
-	// PostGroupsNameRollbackWithResponse Roll back: a new revision that restores the pins of revision `to`, or of the one before
+	// PostGroupsNameRollbackWithResponse Roll back: create a revision that restores revision `to`, or the previous revision
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollback (the `PostGroupsNameRollback` operationId).
 	PostGroupsNameRollbackWithResponse(ctx context.Context, name string, params *PostGroupsNameRollbackParams, body PostGroupsNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRollbackResponse, error)
 
-	// PostGroupsNameRolloutAbortWithResponse Abort the rollout: nodes go back to what is committed
+	// PostGroupsNameRolloutAbortWithResponse Abort the rollout and return the nodes to the committed revision
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/abort (the `PostGroupsNameRolloutAbort` operationId).
 	PostGroupsNameRolloutAbortWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutAbortParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutAbortResponse, error)
 
-	// PostGroupsNameRolloutKeepWithResponse Keep the running version after a rollback: declare it as the head of each held path
+	// PostGroupsNameRolloutKeepWithResponse Accept a rollback: make the running version the head of each held path
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
 	PostGroupsNameRolloutKeepWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutKeepResponse, error)
 
-	// PostGroupsNameRolloutPauseWithResponse Pause the rollout: no further node gets the candidate
+	// PostGroupsNameRolloutPauseWithResponse Pause the rollout, so that no more nodes receive the candidate
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPauseResponse, error)
 
-	// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+	// PostGroupsNameRolloutPromoteWithResponse Promote a rollout that is waiting for manual promotion
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -34205,182 +34712,182 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/resume (the `PostGroupsNameRolloutResume` operationId).
 	PostGroupsNameRolloutResumeWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutResumeParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutResumeResponse, error)
 
-	// PostGroupsNameRolloutRetryWithResponse Retry what was rejected, quarantined or held back
+	// PostGroupsNameRolloutRetryWithResponse Retry a rejected, quarantined or held change
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/retry (the `PostGroupsNameRolloutRetry` operationId).
 	PostGroupsNameRolloutRetryWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutRetryParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutRetryResponse, error)
 
-	// PostGroupsNameTokensWithBodyWithResponse Create a subscription token; its secret is in this answer only
+	// PostGroupsNameTokensWithBodyWithResponse Create a join token for a group. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokensWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameTokensParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameTokensResponse, error)
 
-	// PostGroupsNameTokensWithResponse Create a subscription token; its secret is in this answer only
+	// PostGroupsNameTokensWithResponse Create a join token for a group. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokensWithResponse(ctx context.Context, name string, params *PostGroupsNameTokensParams, body PostGroupsNameTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameTokensResponse, error)
 
-	// GetGroupsNameUndoWithResponse The revision whose content an undo would bring back now: `to` of a rollback
+	// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore by default
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/groups/{name}/undo (the `GetGroupsNameUndo` operationId).
 	GetGroupsNameUndoWithResponse(ctx context.Context, name string, params *GetGroupsNameUndoParams, reqEditors ...RequestEditorFn) (*GetGroupsNameUndoResponse, error)
 
-	// GetHistoryPathWithResponse The versions of a path, newest first
+	// GetHistoryPathWithResponse List the versions of a ConfigSet, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/history/{path} (the `GetHistoryPath` operationId).
 	GetHistoryPathWithResponse(ctx context.Context, path string, params *GetHistoryPathParams, reqEditors ...RequestEditorFn) (*GetHistoryPathResponse, error)
 
-	// PostHooksGitWithResponse A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it
+	// PostHooksGitWithResponse Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 	PostHooksGitWithResponse(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*PostHooksGitResponse, error)
 
-	// GetJobsWithResponse Jobs, newest first
+	// GetJobsWithResponse List jobs, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/jobs (the `GetJobs` operationId).
 	GetJobsWithResponse(ctx context.Context, params *GetJobsParams, reqEditors ...RequestEditorFn) (*GetJobsResponse, error)
 
-	// GetJobsIDWithResponse One job
+	// GetJobsIDWithResponse Get a job
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/jobs/{id} (the `GetJobsID` operationId).
 	GetJobsIDWithResponse(ctx context.Context, id string, params *GetJobsIDParams, reqEditors ...RequestEditorFn) (*GetJobsIDResponse, error)
 
-	// PostJobsIDCancelWithBodyWithResponse Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+	// PostJobsIDCancelWithBodyWithResponse Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/cancel (the `PostJobsIDCancel` operationId).
 	PostJobsIDCancelWithBodyWithResponse(ctx context.Context, id string, params *PostJobsIDCancelParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostJobsIDCancelResponse, error)
 
-	// PostJobsIDCancelWithResponse Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+	// PostJobsIDCancelWithResponse Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/cancel (the `PostJobsIDCancel` operationId).
 	PostJobsIDCancelWithResponse(ctx context.Context, id string, params *PostJobsIDCancelParams, body PostJobsIDCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*PostJobsIDCancelResponse, error)
 
-	// GetJobsIDLogWithResponse What the engines of a job said, without secrets; as SSE from the first line until the event `end`
+	// GetJobsIDLogWithResponse Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/jobs/{id}/log (the `GetJobsIDLog` operationId).
 	GetJobsIDLogWithResponse(ctx context.Context, id string, params *GetJobsIDLogParams, reqEditors ...RequestEditorFn) (*GetJobsIDLogResponse, error)
 
-	// GetJobsIDPlanWithResponse The plan that the job runs
+	// GetJobsIDPlanWithResponse Get the plan of a job
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/jobs/{id}/plan (the `GetJobsIDPlan` operationId).
 	GetJobsIDPlanWithResponse(ctx context.Context, id string, params *GetJobsIDPlanParams, reqEditors ...RequestEditorFn) (*GetJobsIDPlanResponse, error)
 
-	// PostJobsIDRetryWithResponse Retry what is paused or failed
+	// PostJobsIDRetryWithResponse Retry a paused or failed job
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetryWithResponse(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*PostJobsIDRetryResponse, error)
 
-	// GetKeysWithResponse API keys, never the keys themselves
+	// GetKeysWithResponse List API keys, without their secrets
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/keys (the `GetKeys` operationId).
 	GetKeysWithResponse(ctx context.Context, params *GetKeysParams, reqEditors ...RequestEditorFn) (*GetKeysResponse, error)
 
-	// PostKeysWithBodyWithResponse Create an API key; it is in this answer only
+	// PostKeysWithBodyWithResponse Create an API key. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/keys (the `PostKeys` operationId).
 	PostKeysWithBodyWithResponse(ctx context.Context, params *PostKeysParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostKeysResponse, error)
 
-	// PostKeysWithResponse Create an API key; it is in this answer only
+	// PostKeysWithResponse Create an API key. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/keys (the `PostKeys` operationId).
 	PostKeysWithResponse(ctx context.Context, params *PostKeysParams, body PostKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*PostKeysResponse, error)
 
-	// PostKeysRotationWithResponse Replace the first key of the cluster, with which this is asked for; the new one is in this answer
+	// PostKeysRotationWithResponse Rotate the root key. Call this with the current root key. The response contains the new one
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/keys/rotation (the `PostKeysRotation` operationId).
 	PostKeysRotationWithResponse(ctx context.Context, params *PostKeysRotationParams, reqEditors ...RequestEditorFn) (*PostKeysRotationResponse, error)
 
-	// DeleteKeysIDWithResponse Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys
+	// DeleteKeysIDWithResponse Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/keys/{id} (the `DeleteKeysID` operationId).
 	DeleteKeysIDWithResponse(ctx context.Context, id string, params *DeleteKeysIDParams, reqEditors ...RequestEditorFn) (*DeleteKeysIDResponse, error)
 
-	// PostKeysIDAllowWithResponse Let `person/NAME` in again; browsers have to sign in anew
+	// PostKeysIDAllowWithResponse Restore access for `person/NAME`. The user must sign in again
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/keys/{id}/allow (the `PostKeysIDAllow` operationId).
 	PostKeysIDAllowWithResponse(ctx context.Context, id string, params *PostKeysIDAllowParams, reqEditors ...RequestEditorFn) (*PostKeysIDAllowResponse, error)
 
-	// GetMomentWithResponse The record that was the newest at a time: `?at=` with it shows what central knew then
+	// GetMomentWithResponse Find the latest record at a point in time. Pass it as `?at=` to read the state at that time
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/moment (the `GetMoment` operationId).
 	GetMomentWithResponse(ctx context.Context, params *GetMomentParams, reqEditors ...RequestEditorFn) (*GetMomentResponse, error)
 
-	// GetNamespacesWithResponse Every Namespace
+	// GetNamespacesWithResponse List namespaces
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/namespaces (the `GetNamespaces` operationId).
 	GetNamespacesWithResponse(ctx context.Context, params *GetNamespacesParams, reqEditors ...RequestEditorFn) (*GetNamespacesResponse, error)
 
-	// DeleteNamespacesNameWithResponse Delete a Namespace
+	// DeleteNamespacesNameWithResponse Delete one Namespace
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/namespaces/{name} (the `DeleteNamespacesName` operationId).
 	DeleteNamespacesNameWithResponse(ctx context.Context, name string, params *DeleteNamespacesNameParams, reqEditors ...RequestEditorFn) (*DeleteNamespacesNameResponse, error)
 
-	// GetNamespacesNameWithResponse One Namespace
+	// GetNamespacesNameWithResponse Get one Namespace
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/namespaces/{name} (the `GetNamespacesName` operationId).
 	GetNamespacesNameWithResponse(ctx context.Context, name string, params *GetNamespacesNameParams, reqEditors ...RequestEditorFn) (*GetNamespacesNameResponse, error)
 
-	// GetNeedsWithResponse What waits for a person or went wrong, the gravest first; one item for each cause
+	// GetNeedsWithResponse List the problems that need attention, most severe first, with one item per cause
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/needs (the `GetNeeds` operationId).
 	GetNeedsWithResponse(ctx context.Context, params *GetNeedsParams, reqEditors ...RequestEditorFn) (*GetNeedsResponse, error)
 
-	// GetNodeMapWithResponse The names of all nodes by a label, and by where each stands with the revision of its group
+	// GetNodeMapWithResponse List all node names, grouped by a label and by rollout status
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/node-map (the `GetNodeMap` operationId).
 	GetNodeMapWithResponse(ctx context.Context, params *GetNodeMapParams, reqEditors ...RequestEditorFn) (*GetNodeMapResponse, error)
 
-	// GetNodesWithResponse Nodes
+	// GetNodesWithResponse List nodes
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -34394,406 +34901,406 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /api/v1/nodes/{name} (the `DeleteNodesName` operationId).
 	DeleteNodesNameWithResponse(ctx context.Context, name string, params *DeleteNodesNameParams, reqEditors ...RequestEditorFn) (*DeleteNodesNameResponse, error)
 
-	// GetNodesNameWithResponse One node
+	// GetNodesNameWithResponse Get a node
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/nodes/{name} (the `GetNodesName` operationId).
 	GetNodesNameWithResponse(ctx context.Context, name string, params *GetNodesNameParams, reqEditors ...RequestEditorFn) (*GetNodesNameResponse, error)
 
-	// PostNodesNameDrainWithResponse Drain: the node keeps what it runs and gets no further rollout
+	// PostNodesNameDrainWithResponse Drain a node. It stays on its current revisions, and rollouts skip it
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 	PostNodesNameDrainWithResponse(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*PostNodesNameDrainResponse, error)
 
-	// PostNodesNameForgetWithBodyWithResponse Stop waiting for an absent process, until it runs on this node again
+	// PostNodesNameForgetWithBodyWithResponse Stop waiting for a missing process until it runs on this node again
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
 	PostNodesNameForgetWithBodyWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error)
 
-	// PostNodesNameForgetWithResponse Stop waiting for an absent process, until it runs on this node again
+	// PostNodesNameForgetWithResponse Stop waiting for a missing process until it runs on this node again
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
 	PostNodesNameForgetWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error)
 
-	// GetNodesNameHealthWithResponse How a node does, and did
+	// GetNodesNameHealthWithResponse Get the current and past health of a node
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/nodes/{name}/health (the `GetNodesNameHealth` operationId).
 	GetNodesNameHealthWithResponse(ctx context.Context, name string, params *GetNodesNameHealthParams, reqEditors ...RequestEditorFn) (*GetNodesNameHealthResponse, error)
 
-	// PostNodesNameUndrainWithResponse End a drain: the node gets what its groups committed meanwhile, and counts again
+	// PostNodesNameUndrainWithResponse End a drain. The node receives the committed revisions and takes part in rollouts again
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/undrain (the `PostNodesNameUndrain` operationId).
 	PostNodesNameUndrainWithResponse(ctx context.Context, name string, params *PostNodesNameUndrainParams, reqEditors ...RequestEditorFn) (*PostNodesNameUndrainResponse, error)
 
-	// GetOffersWithResponse Every Offer
+	// GetOffersWithResponse List offers
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/offers (the `GetOffers` operationId).
 	GetOffersWithResponse(ctx context.Context, params *GetOffersParams, reqEditors ...RequestEditorFn) (*GetOffersResponse, error)
 
-	// DeleteOffersNameWithResponse Delete a Offer
+	// DeleteOffersNameWithResponse Delete one Offer
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/offers/{name} (the `DeleteOffersName` operationId).
 	DeleteOffersNameWithResponse(ctx context.Context, name string, params *DeleteOffersNameParams, reqEditors ...RequestEditorFn) (*DeleteOffersNameResponse, error)
 
-	// GetOffersNameWithResponse One Offer
+	// GetOffersNameWithResponse Get one Offer
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/offers/{name} (the `GetOffersName` operationId).
 	GetOffersNameWithResponse(ctx context.Context, name string, params *GetOffersNameParams, reqEditors ...RequestEditorFn) (*GetOffersNameResponse, error)
 
-	// GetOpenapiJSONWithResponse This document
+	// GetOpenapiJSONWithResponse Get this OpenAPI document
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/openapi.json (the `GetOpenapiJSON` operationId).
 	GetOpenapiJSONWithResponse(ctx context.Context, params *GetOpenapiJSONParams, reqEditors ...RequestEditorFn) (*GetOpenapiJSONResponse, error)
 
-	// GetOverviewWithResponse The rollouts and deployments that go on by themselves, and the rest in numbers
+	// GetOverviewWithResponse List the rollouts and deployments in progress, with counts for the rest
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/overview (the `GetOverview` operationId).
 	GetOverviewWithResponse(ctx context.Context, params *GetOverviewParams, reqEditors ...RequestEditorFn) (*GetOverviewResponse, error)
 
-	// PostPlanWithBodyWithResponse The compiled plan and its digest
+	// PostPlanWithBodyWithResponse Compile manifests into a plan, and return it with its digest
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlanWithBodyWithResponse(ctx context.Context, params *PostPlanParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPlanResponse, error)
 
-	// PostPlanWithResponse The compiled plan and its digest
+	// PostPlanWithResponse Compile manifests into a plan, and return it with its digest
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlanWithResponse(ctx context.Context, params *PostPlanParams, body PostPlanJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPlanResponse, error)
 
-	// PostPlanWithApplicationVndKonorSourcesPlusJSONBodyWithResponse The compiled plan and its digest
+	// PostPlanWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Compile manifests into a plan, and return it with its digest
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/plan (the `PostPlan` operationId).
 	PostPlanWithApplicationVndKonorSourcesPlusJSONBodyWithResponse(ctx context.Context, params *PostPlanParams, body PostPlanApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPlanResponse, error)
 
-	// GetPoliciesWithResponse Policies, built in and declared
+	// GetPoliciesWithResponse List built-in and custom policies
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/policies (the `GetPolicies` operationId).
 	GetPoliciesWithResponse(ctx context.Context, params *GetPoliciesParams, reqEditors ...RequestEditorFn) (*GetPoliciesResponse, error)
 
-	// PostPoliciesCheckWithBodyWithResponse Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheckWithBodyWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheckWithBodyWithResponse(ctx context.Context, params *PostPoliciesCheckParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPoliciesCheckResponse, error)
 
-	// PostPoliciesCheckWithResponse Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheckWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheckWithResponse(ctx context.Context, params *PostPoliciesCheckParams, body PostPoliciesCheckJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPoliciesCheckResponse, error)
 
-	// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Play policies through, and tell the shortest story that breaks a promise
+	// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/policies/check (the `PostPoliciesCheck` operationId).
 	PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBodyWithResponse(ctx context.Context, params *PostPoliciesCheckParams, body PostPoliciesCheckApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPoliciesCheckResponse, error)
 
-	// DeletePoliciesNameWithResponse Delete a declared policy
+	// DeletePoliciesNameWithResponse Delete a custom policy
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/policies/{name} (the `DeletePoliciesName` operationId).
 	DeletePoliciesNameWithResponse(ctx context.Context, name string, params *DeletePoliciesNameParams, reqEditors ...RequestEditorFn) (*DeletePoliciesNameResponse, error)
 
-	// GetPoliciesNameWithResponse One policy with its machine
+	// GetPoliciesNameWithResponse Get a policy with its statechart
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 	GetPoliciesNameWithResponse(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*GetPoliciesNameResponse, error)
 
-	// GetQuotasWithResponse The namespaces that have a quota, and how much of it is used
+	// GetQuotasWithResponse List the Namespaces that have a quota, with their usage
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/quotas (the `GetQuotas` operationId).
 	GetQuotasWithResponse(ctx context.Context, params *GetQuotasParams, reqEditors ...RequestEditorFn) (*GetQuotasResponse, error)
 
-	// GetQuotasPathWithResponse The quota of one namespace
+	// GetQuotasPathWithResponse Get the quota of a Namespace
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/quotas/{path} (the `GetQuotasPath` operationId).
 	GetQuotasPathWithResponse(ctx context.Context, path string, params *GetQuotasPathParams, reqEditors ...RequestEditorFn) (*GetQuotasPathResponse, error)
 
-	// GetRecordsWithResponse The records around a sequence, the oldest first: each is a moment for `?at=`
+	// GetRecordsWithResponse List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/records (the `GetRecords` operationId).
 	GetRecordsWithResponse(ctx context.Context, params *GetRecordsParams, reqEditors ...RequestEditorFn) (*GetRecordsResponse, error)
 
-	// GetRecordsSeqWithResponse One record, with what its actors said to one another
+	// GetRecordsSeqWithResponse Get a journal record with the messages between its actors
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/records/{seq} (the `GetRecordsSeq` operationId).
 	GetRecordsSeqWithResponse(ctx context.Context, seq int64, params *GetRecordsSeqParams, reqEditors ...RequestEditorFn) (*GetRecordsSeqResponse, error)
 
-	// GetRehearsalsWithResponse The caller's rehearsals that this central remembers, newest first
+	// GetRehearsalsWithResponse List the caller's recent rehearsals on this central, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/rehearsals (the `GetRehearsals` operationId).
 	GetRehearsalsWithResponse(ctx context.Context, params *GetRehearsalsParams, reqEditors ...RequestEditorFn) (*GetRehearsalsResponse, error)
 
-	// PostRehearsalsWithBodyWithResponse Play manifests on a simulated copy of this cluster; nothing changes
+	// PostRehearsalsWithBodyWithResponse Rehearse manifests on a simulated copy of this cluster, without changing anything
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/rehearsals (the `PostRehearsals` operationId).
 	PostRehearsalsWithBodyWithResponse(ctx context.Context, params *PostRehearsalsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRehearsalsResponse, error)
 
-	// PostRehearsalsWithResponse Play manifests on a simulated copy of this cluster; nothing changes
+	// PostRehearsalsWithResponse Rehearse manifests on a simulated copy of this cluster, without changing anything
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/rehearsals (the `PostRehearsals` operationId).
 	PostRehearsalsWithResponse(ctx context.Context, params *PostRehearsalsParams, body PostRehearsalsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRehearsalsResponse, error)
 
-	// DeleteRehearsalsIDWithResponse Cancel a rehearsal; its report is of the seeds that were played
+	// DeleteRehearsalsIDWithResponse Cancel a rehearsal. The report covers the completed seeds
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/rehearsals/{id} (the `DeleteRehearsalsID` operationId).
 	DeleteRehearsalsIDWithResponse(ctx context.Context, id string, params *DeleteRehearsalsIDParams, reqEditors ...RequestEditorFn) (*DeleteRehearsalsIDResponse, error)
 
-	// GetRehearsalsIDWithResponse One rehearsal, with its report once it has ended
+	// GetRehearsalsIDWithResponse Get a rehearsal, with its report if it has finished
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/rehearsals/{id} (the `GetRehearsalsID` operationId).
 	GetRehearsalsIDWithResponse(ctx context.Context, id string, params *GetRehearsalsIDParams, reqEditors ...RequestEditorFn) (*GetRehearsalsIDResponse, error)
 
-	// GetRehearsalsIDEventsWithResponse Its progress as it is played (SSE): `progress`, and `ended` with the report
+	// GetRehearsalsIDEventsWithResponse Stream the progress of a rehearsal (SSE). The final `ended` event contains the report
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/rehearsals/{id}/events (the `GetRehearsalsIDEvents` operationId).
 	GetRehearsalsIDEventsWithResponse(ctx context.Context, id string, params *GetRehearsalsIDEventsParams, reqEditors ...RequestEditorFn) (*GetRehearsalsIDEventsResponse, error)
 
-	// GetRequestsWithResponse Requests, the newest first: your own, and those of what you may edit or publish
+	// GetRequestsWithResponse List your own change requests and those for resources that you may edit or publish, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/requests (the `GetRequests` operationId).
 	GetRequestsWithResponse(ctx context.Context, params *GetRequestsParams, reqEditors ...RequestEditorFn) (*GetRequestsResponse, error)
 
-	// PostRequestsWithBodyWithResponse Ask for a change; with `submit` it goes to its reviewers at once
+	// PostRequestsWithBodyWithResponse Create a change request. With `submit`, also submit it for review
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests (the `PostRequests` operationId).
 	PostRequestsWithBodyWithResponse(ctx context.Context, params *PostRequestsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsResponse, error)
 
-	// PostRequestsWithResponse Ask for a change; with `submit` it goes to its reviewers at once
+	// PostRequestsWithResponse Create a change request. With `submit`, also submit it for review
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests (the `PostRequests` operationId).
 	PostRequestsWithResponse(ctx context.Context, params *PostRequestsParams, body PostRequestsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsResponse, error)
 
-	// GetRequestsIDWithResponse One request
+	// GetRequestsIDWithResponse Get a change request
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/requests/{id} (the `GetRequestsID` operationId).
 	GetRequestsIDWithResponse(ctx context.Context, id string, params *GetRequestsIDParams, reqEditors ...RequestEditorFn) (*GetRequestsIDResponse, error)
 
-	// PutRequestsIDWithBodyWithResponse Write it anew: approvals of what it was are taken back
+	// PutRequestsIDWithBodyWithResponse Replace the content of a change request. This clears its approvals
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /api/v1/requests/{id} (the `PutRequestsID` operationId).
 	PutRequestsIDWithBodyWithResponse(ctx context.Context, id string, params *PutRequestsIDParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutRequestsIDResponse, error)
 
-	// PutRequestsIDWithResponse Write it anew: approvals of what it was are taken back
+	// PutRequestsIDWithResponse Replace the content of a change request. This clears its approvals
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /api/v1/requests/{id} (the `PutRequestsID` operationId).
 	PutRequestsIDWithResponse(ctx context.Context, id string, params *PutRequestsIDParams, body PutRequestsIDJSONRequestBody, reqEditors ...RequestEditorFn) (*PutRequestsIDResponse, error)
 
-	// PostRequestsIDApproveWithBodyWithResponse Agree to its plan: nobody does who wrote a part of it
+	// PostRequestsIDApproveWithBodyWithResponse Approve the plan of a change request. Authors cannot approve it
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/approve (the `PostRequestsIDApprove` operationId).
 	PostRequestsIDApproveWithBodyWithResponse(ctx context.Context, id string, params *PostRequestsIDApproveParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsIDApproveResponse, error)
 
-	// PostRequestsIDApproveWithResponse Agree to its plan: nobody does who wrote a part of it
+	// PostRequestsIDApproveWithResponse Approve the plan of a change request. Authors cannot approve it
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/approve (the `PostRequestsIDApprove` operationId).
 	PostRequestsIDApproveWithResponse(ctx context.Context, id string, params *PostRequestsIDApproveParams, body PostRequestsIDApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsIDApproveResponse, error)
 
-	// GetRequestsIDDiffWithResponse What publishing it now would change
+	// GetRequestsIDDiffWithResponse Show what publishing the change request would change now
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/requests/{id}/diff (the `GetRequestsIDDiff` operationId).
 	GetRequestsIDDiffWithResponse(ctx context.Context, id string, params *GetRequestsIDDiffParams, reqEditors ...RequestEditorFn) (*GetRequestsIDDiffResponse, error)
 
-	// PostRequestsIDPublishWithBodyWithResponse Publish what is approved: a job like any other
+	// PostRequestsIDPublishWithBodyWithResponse Publish an approved change request as a job
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/publish (the `PostRequestsIDPublish` operationId).
 	PostRequestsIDPublishWithBodyWithResponse(ctx context.Context, id string, params *PostRequestsIDPublishParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsIDPublishResponse, error)
 
-	// PostRequestsIDPublishWithResponse Publish what is approved: a job like any other
+	// PostRequestsIDPublishWithResponse Publish an approved change request as a job
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/publish (the `PostRequestsIDPublish` operationId).
 	PostRequestsIDPublishWithResponse(ctx context.Context, id string, params *PostRequestsIDPublishParams, body PostRequestsIDPublishJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsIDPublishResponse, error)
 
-	// PostRequestsIDRejectWithBodyWithResponse Send it back, with a reason
+	// PostRequestsIDRejectWithBodyWithResponse Reject a change request, with a reason
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/reject (the `PostRequestsIDReject` operationId).
 	PostRequestsIDRejectWithBodyWithResponse(ctx context.Context, id string, params *PostRequestsIDRejectParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsIDRejectResponse, error)
 
-	// PostRequestsIDRejectWithResponse Send it back, with a reason
+	// PostRequestsIDRejectWithResponse Reject a change request, with a reason
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/reject (the `PostRequestsIDReject` operationId).
 	PostRequestsIDRejectWithResponse(ctx context.Context, id string, params *PostRequestsIDRejectParams, body PostRequestsIDRejectJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsIDRejectResponse, error)
 
-	// PostRequestsIDSubmitWithBodyWithResponse Ask for reviews; a stale one is compiled anew
+	// PostRequestsIDSubmitWithBodyWithResponse Submit a change request for review. Central recompiles a stale request
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/submit (the `PostRequestsIDSubmit` operationId).
 	PostRequestsIDSubmitWithBodyWithResponse(ctx context.Context, id string, params *PostRequestsIDSubmitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsIDSubmitResponse, error)
 
-	// PostRequestsIDSubmitWithResponse Ask for reviews; a stale one is compiled anew
+	// PostRequestsIDSubmitWithResponse Submit a change request for review. Central recompiles a stale request
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/submit (the `PostRequestsIDSubmit` operationId).
 	PostRequestsIDSubmitWithResponse(ctx context.Context, id string, params *PostRequestsIDSubmitParams, body PostRequestsIDSubmitJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsIDSubmitResponse, error)
 
-	// PostRequestsIDWithdrawWithBodyWithResponse Give it up
+	// PostRequestsIDWithdrawWithBodyWithResponse Withdraw a change request
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/withdraw (the `PostRequestsIDWithdraw` operationId).
 	PostRequestsIDWithdrawWithBodyWithResponse(ctx context.Context, id string, params *PostRequestsIDWithdrawParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostRequestsIDWithdrawResponse, error)
 
-	// PostRequestsIDWithdrawWithResponse Give it up
+	// PostRequestsIDWithdrawWithResponse Withdraw a change request
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/requests/{id}/withdraw (the `PostRequestsIDWithdraw` operationId).
 	PostRequestsIDWithdrawWithResponse(ctx context.Context, id string, params *PostRequestsIDWithdrawParams, body PostRequestsIDWithdrawJSONRequestBody, reqEditors ...RequestEditorFn) (*PostRequestsIDWithdrawResponse, error)
 
-	// GetRulesWithResponse Every Rule
+	// GetRulesWithResponse List rules
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/rules (the `GetRules` operationId).
 	GetRulesWithResponse(ctx context.Context, params *GetRulesParams, reqEditors ...RequestEditorFn) (*GetRulesResponse, error)
 
-	// DeleteRulesNameWithResponse Delete a Rule
+	// DeleteRulesNameWithResponse Delete one Rule
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/rules/{name} (the `DeleteRulesName` operationId).
 	DeleteRulesNameWithResponse(ctx context.Context, name string, params *DeleteRulesNameParams, reqEditors ...RequestEditorFn) (*DeleteRulesNameResponse, error)
 
-	// GetRulesNameWithResponse One Rule
+	// GetRulesNameWithResponse Get one Rule
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/rules/{name} (the `GetRulesName` operationId).
 	GetRulesNameWithResponse(ctx context.Context, name string, params *GetRulesNameParams, reqEditors ...RequestEditorFn) (*GetRulesNameResponse, error)
 
-	// GetSchemasWithResponse Every Schema
+	// GetSchemasWithResponse List schemas
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/schemas (the `GetSchemas` operationId).
 	GetSchemasWithResponse(ctx context.Context, params *GetSchemasParams, reqEditors ...RequestEditorFn) (*GetSchemasResponse, error)
 
-	// DeleteSchemasNameWithResponse Delete a Schema
+	// DeleteSchemasNameWithResponse Delete one Schema
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/schemas/{name} (the `DeleteSchemasName` operationId).
 	DeleteSchemasNameWithResponse(ctx context.Context, name string, params *DeleteSchemasNameParams, reqEditors ...RequestEditorFn) (*DeleteSchemasNameResponse, error)
 
-	// GetSchemasNameWithResponse One Schema
+	// GetSchemasNameWithResponse Get one Schema
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/schemas/{name} (the `GetSchemasName` operationId).
 	GetSchemasNameWithResponse(ctx context.Context, name string, params *GetSchemasNameParams, reqEditors ...RequestEditorFn) (*GetSchemasNameResponse, error)
 
-	// GetSealWithResponse The keys that seal values
+	// GetSealWithResponse List the keys for sealed values
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/seal (the `GetSeal` operationId).
 	GetSealWithResponse(ctx context.Context, params *GetSealParams, reqEditors ...RequestEditorFn) (*GetSealResponse, error)
 
-	// PostSealKeysWithResponse A new key, which seals values from then on
+	// PostSealKeysWithResponse Create a key, and use it to seal new values
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/seal/keys (the `PostSealKeys` operationId).
 	PostSealKeysWithResponse(ctx context.Context, params *PostSealKeysParams, reqEditors ...RequestEditorFn) (*PostSealKeysResponse, error)
 
-	// DeleteSealKeysIDWithResponse Take a key away that no value in use needs: what it sealed in the history is lost
+	// DeleteSealKeysIDWithResponse Delete a key that no value in use needs. Historical values that it sealed become unreadable
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/seal/keys/{id} (the `DeleteSealKeysID` operationId).
 	DeleteSealKeysIDWithResponse(ctx context.Context, id string, params *DeleteSealKeysIDParams, reqEditors ...RequestEditorFn) (*DeleteSealKeysIDResponse, error)
 
-	// PostSealRenewalWithResponse Seal with the newest key what older ones sealed, and what its schema wants sealed
+	// PostSealRenewalWithResponse Re-encrypt sealed values with the newest key, and seal the values that their schemas require
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/seal/renewal (the `PostSealRenewal` operationId).
 	PostSealRenewalWithResponse(ctx context.Context, params *PostSealRenewalParams, reqEditors ...RequestEditorFn) (*PostSealRenewalResponse, error)
 
-	// GetSearchWithResponse Find names, keys, values, people and jobs; values that are sealed or look secret are not searched
+	// GetSearchWithResponse Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -34807,224 +35314,224 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /api/v1/session (the `DeleteSession` operationId).
 	DeleteSessionWithResponse(ctx context.Context, params *DeleteSessionParams, reqEditors ...RequestEditorFn) (*DeleteSessionResponse, error)
 
-	// GetSessionWithResponse Who is signed in
+	// GetSessionWithResponse Get the current session
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/session (the `GetSession` operationId).
 	GetSessionWithResponse(ctx context.Context, params *GetSessionParams, reqEditors ...RequestEditorFn) (*GetSessionResponse, error)
 
-	// PostSessionWithBodyWithResponse Sign a browser in: sets a cookie
+	// PostSessionWithBodyWithResponse Sign in a browser and set a session cookie
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session (the `PostSession` operationId).
 	PostSessionWithBodyWithResponse(ctx context.Context, params *PostSessionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostSessionResponse, error)
 
-	// PostSessionWithResponse Sign a browser in: sets a cookie
+	// PostSessionWithResponse Sign in a browser and set a session cookie
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session (the `PostSession` operationId).
 	PostSessionWithResponse(ctx context.Context, params *PostSessionParams, body PostSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*PostSessionResponse, error)
 
-	// PostSessionCodesWithResponse A code that signs one browser in for who asks, once, within ten minutes
+	// PostSessionCodesWithResponse Create a single-use browser sign-in code for the caller, valid for 10 minutes
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session/codes (the `PostSessionCodes` operationId).
 	PostSessionCodesWithResponse(ctx context.Context, params *PostSessionCodesParams, reqEditors ...RequestEditorFn) (*PostSessionCodesResponse, error)
 
-	// PostSessionContinueWithBodyWithResponse Go on with a session that was begun at another central: sets the same cookie here
+	// PostSessionContinueWithBodyWithResponse Redeem a failover ticket and set the same session cookie on this central
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session/continue (the `PostSessionContinue` operationId).
 	PostSessionContinueWithBodyWithResponse(ctx context.Context, params *PostSessionContinueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostSessionContinueResponse, error)
 
-	// PostSessionContinueWithResponse Go on with a session that was begun at another central: sets the same cookie here
+	// PostSessionContinueWithResponse Redeem a failover ticket and set the same session cookie on this central
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session/continue (the `PostSessionContinue` operationId).
 	PostSessionContinueWithResponse(ctx context.Context, params *PostSessionContinueParams, body PostSessionContinueJSONRequestBody, reqEditors ...RequestEditorFn) (*PostSessionContinueResponse, error)
 
-	// PostSessionTicketsWithResponse What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is
+	// PostSessionTicketsWithResponse Create a failover ticket that continues this session on another central, and list those centrals
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/session/tickets (the `PostSessionTickets` operationId).
 	PostSessionTicketsWithResponse(ctx context.Context, params *PostSessionTicketsParams, reqEditors ...RequestEditorFn) (*PostSessionTicketsResponse, error)
 
-	// GetSignInWithResponse Where people can sign in besides here
+	// GetSignInWithResponse Get the SSO identity provider, if one is configured
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/sign-in (the `GetSignIn` operationId).
 	GetSignInWithResponse(ctx context.Context, params *GetSignInParams, reqEditors ...RequestEditorFn) (*GetSignInResponse, error)
 
-	// PostSignInWithBodyWithResponse The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+	// PostSignInWithBodyWithResponse Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/sign-in (the `PostSignIn` operationId).
 	PostSignInWithBodyWithResponse(ctx context.Context, params *PostSignInParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostSignInResponse, error)
 
-	// PostSignInWithResponse The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+	// PostSignInWithResponse Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/sign-in (the `PostSignIn` operationId).
 	PostSignInWithResponse(ctx context.Context, params *PostSignInParams, body PostSignInJSONRequestBody, reqEditors ...RequestEditorFn) (*PostSignInResponse, error)
 
-	// GetSourcesWithResponse Sources, and what was last read from them; for callers who may see all of it
+	// GetSourcesWithResponse List sources with their sync status. Includes only sources whose resources the caller can all view
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/sources (the `GetSources` operationId).
 	GetSourcesWithResponse(ctx context.Context, params *GetSourcesParams, reqEditors ...RequestEditorFn) (*GetSourcesResponse, error)
 
-	// DeleteSourcesNameWithResponse Stop following a source; its documents stay, and can be edited by hand
+	// DeleteSourcesNameWithResponse Delete a source. Its resources remain and can be edited manually
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/sources/{name} (the `DeleteSourcesName` operationId).
 	DeleteSourcesNameWithResponse(ctx context.Context, name string, params *DeleteSourcesNameParams, reqEditors ...RequestEditorFn) (*DeleteSourcesNameResponse, error)
 
-	// GetSourcesNameWithResponse One source
+	// GetSourcesNameWithResponse Get a source
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/sources/{name} (the `GetSourcesName` operationId).
 	GetSourcesNameWithResponse(ctx context.Context, name string, params *GetSourcesNameParams, reqEditors ...RequestEditorFn) (*GetSourcesNameResponse, error)
 
-	// PostSourcesNameSyncWithResponse Look at a source now, and wait; `source.status.state` says whether all was taken
+	// PostSourcesNameSyncWithResponse Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/sources/{name}/sync (the `PostSourcesNameSync` operationId).
 	PostSourcesNameSyncWithResponse(ctx context.Context, name string, params *PostSourcesNameSyncParams, reqEditors ...RequestEditorFn) (*PostSourcesNameSyncResponse, error)
 
-	// GetTeamsWithResponse Every Team
+	// GetTeamsWithResponse List teams
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/teams (the `GetTeams` operationId).
 	GetTeamsWithResponse(ctx context.Context, params *GetTeamsParams, reqEditors ...RequestEditorFn) (*GetTeamsResponse, error)
 
-	// DeleteTeamsNameWithResponse Delete a Team
+	// DeleteTeamsNameWithResponse Delete one Team
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/teams/{name} (the `DeleteTeamsName` operationId).
 	DeleteTeamsNameWithResponse(ctx context.Context, name string, params *DeleteTeamsNameParams, reqEditors ...RequestEditorFn) (*DeleteTeamsNameResponse, error)
 
-	// GetTeamsNameWithResponse One Team
+	// GetTeamsNameWithResponse Get one Team
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/teams/{name} (the `GetTeamsName` operationId).
 	GetTeamsNameWithResponse(ctx context.Context, name string, params *GetTeamsNameParams, reqEditors ...RequestEditorFn) (*GetTeamsNameResponse, error)
 
-	// GetTeamsNameQuotasWithResponse The quotas of the namespaces where a team may order, and of those above them
+	// GetTeamsNameQuotasWithResponse List the quotas of the Namespaces where a team may deploy, and of their parents
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/teams/{name}/quotas (the `GetTeamsNameQuotas` operationId).
 	GetTeamsNameQuotasWithResponse(ctx context.Context, name string, params *GetTeamsNameQuotasParams, reqEditors ...RequestEditorFn) (*GetTeamsNameQuotasResponse, error)
 
-	// PostTeamsNameValidateWithBodyWithResponse All that would refuse these orders of a member of this team; nothing is changed
+	// PostTeamsNameValidateWithBodyWithResponse Validate deployments as a member of this team, without changing anything
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/teams/{name}/validate (the `PostTeamsNameValidate` operationId).
 	PostTeamsNameValidateWithBodyWithResponse(ctx context.Context, name string, params *PostTeamsNameValidateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostTeamsNameValidateResponse, error)
 
-	// PostTeamsNameValidateWithResponse All that would refuse these orders of a member of this team; nothing is changed
+	// PostTeamsNameValidateWithResponse Validate deployments as a member of this team, without changing anything
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/teams/{name}/validate (the `PostTeamsNameValidate` operationId).
 	PostTeamsNameValidateWithResponse(ctx context.Context, name string, params *PostTeamsNameValidateParams, body PostTeamsNameValidateJSONRequestBody, reqEditors ...RequestEditorFn) (*PostTeamsNameValidateResponse, error)
 
-	// PostThawWithResponse End a freeze
+	// PostThawWithResponse Thaw the cluster
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/thaw (the `PostThaw` operationId).
 	PostThawWithResponse(ctx context.Context, params *PostThawParams, reqEditors ...RequestEditorFn) (*PostThawResponse, error)
 
-	// GetTokensWithResponse Tokens
+	// GetTokensWithResponse List join tokens
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/tokens (the `GetTokens` operationId).
 	GetTokensWithResponse(ctx context.Context, params *GetTokensParams, reqEditors ...RequestEditorFn) (*GetTokensResponse, error)
 
-	// PostTokensWithBodyWithResponse Create a token that binds labels, adds a group, or both; its secret is in this answer only
+	// PostTokensWithBodyWithResponse Create a join token for labels, a group, or both. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/tokens (the `PostTokens` operationId).
 	PostTokensWithBodyWithResponse(ctx context.Context, params *PostTokensParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostTokensResponse, error)
 
-	// PostTokensWithResponse Create a token that binds labels, adds a group, or both; its secret is in this answer only
+	// PostTokensWithResponse Create a join token for labels, a group, or both. The secret is returned only once
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/tokens (the `PostTokens` operationId).
 	PostTokensWithResponse(ctx context.Context, params *PostTokensParams, body PostTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*PostTokensResponse, error)
 
-	// DeleteTokensIDWithResponse Revoke a token
+	// DeleteTokensIDWithResponse Revoke a join token
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /api/v1/tokens/{id} (the `DeleteTokensID` operationId).
 	DeleteTokensIDWithResponse(ctx context.Context, id string, params *DeleteTokensIDParams, reqEditors ...RequestEditorFn) (*DeleteTokensIDResponse, error)
 
-	// PostValidateDependenciesWithBodyWithResponse All that would refuse these orders; nothing is changed
+	// PostValidateDependenciesWithBodyWithResponse Validate deployments without changing anything
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/validate-dependencies (the `PostValidateDependencies` operationId).
 	PostValidateDependenciesWithBodyWithResponse(ctx context.Context, params *PostValidateDependenciesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostValidateDependenciesResponse, error)
 
-	// PostValidateDependenciesWithResponse All that would refuse these orders; nothing is changed
+	// PostValidateDependenciesWithResponse Validate deployments without changing anything
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/validate-dependencies (the `PostValidateDependencies` operationId).
 	PostValidateDependenciesWithResponse(ctx context.Context, params *PostValidateDependenciesParams, body PostValidateDependenciesJSONRequestBody, reqEditors ...RequestEditorFn) (*PostValidateDependenciesResponse, error)
 
-	// GetWhoamiWithResponse Who this key speaks for, and what keeps them from something
+	// GetWhoamiWithResponse Get the caller's identity and permissions
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /api/v1/whoami (the `GetWhoami` operationId).
 	GetWhoamiWithResponse(ctx context.Context, params *GetWhoamiParams, reqEditors ...RequestEditorFn) (*GetWhoamiResponse, error)
 
-	// GetDocsReferenceErrorsPageWithResponse What an error code means and what to do
+	// GetDocsReferenceErrorsPageWithResponse Get the documentation of an error code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /docs/reference/errors/{page} (the `GetDocsReferenceErrorsPage` operationId).
 	GetDocsReferenceErrorsPageWithResponse(ctx context.Context, page string, params *GetDocsReferenceErrorsPageParams, reqEditors ...RequestEditorFn) (*GetDocsReferenceErrorsPageResponse, error)
 
-	// GetHealthWithResponse Whether the process lives
+	// GetHealthWithResponse Check liveness
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealthWithResponse(ctx context.Context, params *GetHealthParams, reqEditors ...RequestEditorFn) (*GetHealthResponse, error)
 
-	// GetHealthReadyWithResponse Whether this central can serve, with a line for each check
+	// GetHealthReadyWithResponse Check readiness, with the result of each check
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /health/ready (the `GetHealthReady` operationId).
 	GetHealthReadyWithResponse(ctx context.Context, params *GetHealthReadyParams, reqEditors ...RequestEditorFn) (*GetHealthReadyResponse, error)
 
-	// GetMetricsWithResponse Metrics in the Prometheus text format
+	// GetMetricsWithResponse Get metrics in the Prometheus text format
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -38430,6 +38937,46 @@ func (r GetGroupsNameRevisionsRevisionCourseResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetGroupsNameRevisionsRevisionCourseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetGroupsNameRevisionsRevisionTimelineResponse200Headers the declared response headers of an HTTP 200 response for GetGroupsNameRevisionsRevisionTimeline
+type GetGroupsNameRevisionsRevisionTimelineResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetGroupsNameRevisionsRevisionTimelineResponseDefaultHeaders the declared response headers of an HTTP default response for GetGroupsNameRevisionsRevisionTimeline
+type GetGroupsNameRevisionsRevisionTimelineResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetGroupsNameRevisionsRevisionTimelineResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GetGroupsNameRevisionsRevisionTimelineAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetGroupsNameRevisionsRevisionTimelineResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetGroupsNameRevisionsRevisionTimelineResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetGroupsNameRevisionsRevisionTimelineResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetGroupsNameRevisionsRevisionTimelineResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -42891,7 +43438,7 @@ func (r GetMetricsResponse) StatusCode() int {
 	return 0
 }
 
-// GetActorsWithResponse All actors, by address
+// GetActorsWithResponse List actors, sorted by address
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42904,7 +43451,7 @@ func (c *ClientWithResponses) GetActorsWithResponse(ctx context.Context, params 
 	return ParseGetActorsResponse(rsp)
 }
 
-// GetActorsAddressWithResponse One actor with its state and its machine, now or after any record
+// GetActorsAddressWithResponse Get an actor with its state and statechart, now or at a past record
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42917,7 +43464,7 @@ func (c *ClientWithResponses) GetActorsAddressWithResponse(ctx context.Context, 
 	return ParseGetActorsAddressResponse(rsp)
 }
 
-// GetActorsAddressEventsWithResponse What the journal tells of one actor, newest first; a page may be short and still have a next
+// GetActorsAddressEventsWithResponse List the journal history of an actor, newest first. A short page can still have a next page
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42930,7 +43477,7 @@ func (c *ClientWithResponses) GetActorsAddressEventsWithResponse(ctx context.Con
 	return ParseGetActorsAddressEventsResponse(rsp)
 }
 
-// GetAdminAuditNamespaceWithResponse Who changed what at a path and below it, with the values before and after; newest first
+// GetAdminAuditNamespaceWithResponse List changes at and below a path, with their authors and old and new values, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42943,7 +43490,7 @@ func (c *ClientWithResponses) GetAdminAuditNamespaceWithResponse(ctx context.Con
 	return ParseGetAdminAuditNamespaceResponse(rsp)
 }
 
-// PostAdminRollbackWithBodyWithResponse Bring back what a ConfigSet had: a new version, rolled out like any other
+// PostAdminRollbackWithBodyWithResponse Restore an earlier version of a ConfigSet as a new version, and roll it out
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -42956,7 +43503,7 @@ func (c *ClientWithResponses) PostAdminRollbackWithBodyWithResponse(ctx context.
 	return ParsePostAdminRollbackResponse(rsp)
 }
 
-// PostAdminRollbackWithResponse Bring back what a ConfigSet had: a new version, rolled out like any other
+// PostAdminRollbackWithResponse Restore an earlier version of a ConfigSet as a new version, and roll it out
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -42969,7 +43516,7 @@ func (c *ClientWithResponses) PostAdminRollbackWithResponse(ctx context.Context,
 	return ParsePostAdminRollbackResponse(rsp)
 }
 
-// GetAdminStatusWithResponse Health of the cluster, and who leads it
+// GetAdminStatusWithResponse Get the cluster health and the current leader
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42982,7 +43529,7 @@ func (c *ClientWithResponses) GetAdminStatusWithResponse(ctx context.Context, pa
 	return ParseGetAdminStatusResponse(rsp)
 }
 
-// GetAlertsWithResponse Alerts, the newest first
+// GetAlertsWithResponse List alerts, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -42995,7 +43542,7 @@ func (c *ClientWithResponses) GetAlertsWithResponse(ctx context.Context, params 
 	return ParseGetAlertsResponse(rsp)
 }
 
-// PostAlertsTestWithResponse Send a test to each receiver of alerts, and tell what each answered
+// PostAlertsTestWithResponse Send a test notification to each alert receiver and return the results
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43008,7 +43555,7 @@ func (c *ClientWithResponses) PostAlertsTestWithResponse(ctx context.Context, pa
 	return ParsePostAlertsTestResponse(rsp)
 }
 
-// GetAnalyticsAnomaliesWithResponse What was found out of the ordinary, the newest first
+// GetAnalyticsAnomaliesWithResponse List detected anomalies, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43021,7 +43568,7 @@ func (c *ClientWithResponses) GetAnalyticsAnomaliesWithResponse(ctx context.Cont
 	return ParseGetAnalyticsAnomaliesResponse(rsp)
 }
 
-// GetAnalyticsNodesWithResponse Every node as it is now
+// GetAnalyticsNodesWithResponse List the current health of all nodes
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43034,7 +43581,7 @@ func (c *ClientWithResponses) GetAnalyticsNodesWithResponse(ctx context.Context,
 	return ParseGetAnalyticsNodesResponse(rsp)
 }
 
-// GetAnalyticsPlatformsWithResponse Where nodes stand: cloud or on-premises, with their nodes counted
+// GetAnalyticsPlatformsWithResponse Count nodes by environment: cloud or on-premises
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43047,7 +43594,7 @@ func (c *ClientWithResponses) GetAnalyticsPlatformsWithResponse(ctx context.Cont
 	return ParseGetAnalyticsPlatformsResponse(rsp)
 }
 
-// GetAnalyticsVersionsWithResponse Versions of agents, with their nodes counted
+// GetAnalyticsVersionsWithResponse Count nodes by agent version
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43060,7 +43607,7 @@ func (c *ClientWithResponses) GetAnalyticsVersionsWithResponse(ctx context.Conte
 	return ParseGetAnalyticsVersionsResponse(rsp)
 }
 
-// PostApplyWithBodyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApplyWithBodyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43073,7 +43620,7 @@ func (c *ClientWithResponses) PostApplyWithBodyWithResponse(ctx context.Context,
 	return ParsePostApplyResponse(rsp)
 }
 
-// PostApplyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApplyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43086,7 +43633,7 @@ func (c *ClientWithResponses) PostApplyWithResponse(ctx context.Context, params 
 	return ParsePostApplyResponse(rsp)
 }
 
-// PostApplyWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Declare manifests, atomically; with `dryRun` only say what would happen
+// PostApplyWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Apply manifests atomically. With `dryRun`, only report the result
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43099,7 +43646,7 @@ func (c *ClientWithResponses) PostApplyWithApplicationVndKonorSourcesPlusJSONBod
 	return ParsePostApplyResponse(rsp)
 }
 
-// GetAppsWithResponse Applications from Git on all servers
+// GetAppsWithResponse List the Git-deployed applications on all servers
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43112,7 +43659,7 @@ func (c *ClientWithResponses) GetAppsWithResponse(ctx context.Context, params *G
 	return ParseGetAppsResponse(rsp)
 }
 
-// GetAppsNodeNameWithResponse One application on one server
+// GetAppsNodeNameWithResponse Get an application on a server
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43125,7 +43672,7 @@ func (c *ClientWithResponses) GetAppsNodeNameWithResponse(ctx context.Context, n
 	return ParseGetAppsNodeNameResponse(rsp)
 }
 
-// PostAppsNodeNameRetryWithResponse Try content again that did not become healthy
+// PostAppsNodeNameRetryWithResponse Retry a release that did not become healthy
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43138,7 +43685,7 @@ func (c *ClientWithResponses) PostAppsNodeNameRetryWithResponse(ctx context.Cont
 	return ParsePostAppsNodeNameRetryResponse(rsp)
 }
 
-// PostAppsNodeNameRollbackWithBodyWithResponse Go back to a release that was healthy, and stay there
+// PostAppsNodeNameRollbackWithBodyWithResponse Roll an application back to a healthy release and pin it
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43151,7 +43698,7 @@ func (c *ClientWithResponses) PostAppsNodeNameRollbackWithBodyWithResponse(ctx c
 	return ParsePostAppsNodeNameRollbackResponse(rsp)
 }
 
-// PostAppsNodeNameRollbackWithResponse Go back to a release that was healthy, and stay there
+// PostAppsNodeNameRollbackWithResponse Roll an application back to a healthy release and pin it
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43164,7 +43711,7 @@ func (c *ClientWithResponses) PostAppsNodeNameRollbackWithResponse(ctx context.C
 	return ParsePostAppsNodeNameRollbackResponse(rsp)
 }
 
-// PostAppsNodeNameUnpinWithResponse Follow the repository again
+// PostAppsNodeNameUnpinWithResponse Unpin an application so that it follows the repository again
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43177,7 +43724,7 @@ func (c *ClientWithResponses) PostAppsNodeNameUnpinWithResponse(ctx context.Cont
 	return ParsePostAppsNodeNameUnpinResponse(rsp)
 }
 
-// GetAuditWithResponse Who did what, newest first
+// GetAuditWithResponse List audit log entries, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43190,7 +43737,7 @@ func (c *ClientWithResponses) GetAuditWithResponse(ctx context.Context, params *
 	return ParseGetAuditResponse(rsp)
 }
 
-// GetCatalogWithResponse The offers that the caller's teams may order
+// GetCatalogWithResponse List the offers that the caller's teams may deploy
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43203,7 +43750,7 @@ func (c *ClientWithResponses) GetCatalogWithResponse(ctx context.Context, params
 	return ParseGetCatalogResponse(rsp)
 }
 
-// GetCatalogNameWithResponse One offer, with its form
+// GetCatalogNameWithResponse Get an offer with its form
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43216,7 +43763,7 @@ func (c *ClientWithResponses) GetCatalogNameWithResponse(ctx context.Context, na
 	return ParseGetCatalogNameResponse(rsp)
 }
 
-// PostCatalogNameRollbackWithBodyWithResponse Take this version back from all that upgrades brought it to, each through its gate
+// PostCatalogNameRollbackWithBodyWithResponse Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43229,7 +43776,7 @@ func (c *ClientWithResponses) PostCatalogNameRollbackWithBodyWithResponse(ctx co
 	return ParsePostCatalogNameRollbackResponse(rsp)
 }
 
-// PostCatalogNameRollbackWithResponse Take this version back from all that upgrades brought it to, each through its gate
+// PostCatalogNameRollbackWithResponse Roll back every deployment that was upgraded to this version. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43242,7 +43789,7 @@ func (c *ClientWithResponses) PostCatalogNameRollbackWithResponse(ctx context.Co
 	return ParsePostCatalogNameRollbackResponse(rsp)
 }
 
-// GetCatalogNameRolloutWithResponse The upgrade of an offer's deployments: its waves, and who is behind
+// GetCatalogNameRolloutWithResponse Get the upgrade of an offer, with its waves and outdated deployments
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43255,7 +43802,7 @@ func (c *ClientWithResponses) GetCatalogNameRolloutWithResponse(ctx context.Cont
 	return ParseGetCatalogNameRolloutResponse(rsp)
 }
 
-// PostCatalogNameRolloutAbortWithBodyWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+// PostCatalogNameRolloutAbortWithBodyWithResponse Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43268,7 +43815,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutAbortWithBodyWithResponse(ct
 	return ParsePostCatalogNameRolloutAbortResponse(rsp)
 }
 
-// PostCatalogNameRolloutAbortWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+// PostCatalogNameRolloutAbortWithResponse Abort the upgrade and roll back the upgraded deployments. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43281,7 +43828,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutAbortWithResponse(ctx contex
 	return ParsePostCatalogNameRolloutAbortResponse(rsp)
 }
 
-// PostCatalogNameRolloutPauseWithBodyWithResponse Place no further order; those that are placed go on
+// PostCatalogNameRolloutPauseWithBodyWithResponse Pause the upgrade. Operations that have started continue
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43294,7 +43841,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutPauseWithBodyWithResponse(ct
 	return ParsePostCatalogNameRolloutPauseResponse(rsp)
 }
 
-// PostCatalogNameRolloutPauseWithResponse Place no further order; those that are placed go on
+// PostCatalogNameRolloutPauseWithResponse Pause the upgrade. Operations that have started continue
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43307,7 +43854,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutPauseWithResponse(ctx contex
 	return ParsePostCatalogNameRolloutPauseResponse(rsp)
 }
 
-// PostCatalogNameRolloutPromoteWithBodyWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+// PostCatalogNameRolloutPromoteWithBodyWithResponse Start the next wave, or continue without the blocked deployments. This does not approve any plan
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43320,7 +43867,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutPromoteWithBodyWithResponse(
 	return ParsePostCatalogNameRolloutPromoteResponse(rsp)
 }
 
-// PostCatalogNameRolloutPromoteWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+// PostCatalogNameRolloutPromoteWithResponse Start the next wave, or continue without the blocked deployments. This does not approve any plan
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43333,7 +43880,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutPromoteWithResponse(ctx cont
 	return ParsePostCatalogNameRolloutPromoteResponse(rsp)
 }
 
-// PostCatalogNameRolloutResumeWithBodyWithResponse Go on with a paused upgrade
+// PostCatalogNameRolloutResumeWithBodyWithResponse Resume a paused upgrade
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43346,7 +43893,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutResumeWithBodyWithResponse(c
 	return ParsePostCatalogNameRolloutResumeResponse(rsp)
 }
 
-// PostCatalogNameRolloutResumeWithResponse Go on with a paused upgrade
+// PostCatalogNameRolloutResumeWithResponse Resume a paused upgrade
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43359,7 +43906,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutResumeWithResponse(ctx conte
 	return ParsePostCatalogNameRolloutResumeResponse(rsp)
 }
 
-// PostCatalogNameRolloutRetryWithBodyWithResponse Upgrade again those that are still behind
+// PostCatalogNameRolloutRetryWithBodyWithResponse Retry the upgrade for the deployments that are still outdated
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43372,7 +43919,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutRetryWithBodyWithResponse(ct
 	return ParsePostCatalogNameRolloutRetryResponse(rsp)
 }
 
-// PostCatalogNameRolloutRetryWithResponse Upgrade again those that are still behind
+// PostCatalogNameRolloutRetryWithResponse Retry the upgrade for the deployments that are still outdated
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43385,7 +43932,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutRetryWithResponse(ctx contex
 	return ParsePostCatalogNameRolloutRetryResponse(rsp)
 }
 
-// PostCatalogNameRolloutStartWithBodyWithResponse Bring the offer's newest version to its deployments, in waves
+// PostCatalogNameRolloutStartWithBodyWithResponse Upgrade an offer's deployments to its latest version, in waves
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43398,7 +43945,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutStartWithBodyWithResponse(ct
 	return ParsePostCatalogNameRolloutStartResponse(rsp)
 }
 
-// PostCatalogNameRolloutStartWithResponse Bring the offer's newest version to its deployments, in waves
+// PostCatalogNameRolloutStartWithResponse Upgrade an offer's deployments to its latest version, in waves
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43411,7 +43958,7 @@ func (c *ClientWithResponses) PostCatalogNameRolloutStartWithResponse(ctx contex
 	return ParsePostCatalogNameRolloutStartResponse(rsp)
 }
 
-// GetCentralsWithResponse The centrals of this cluster: who leads, who follows, how far behind
+// GetCentralsWithResponse List the centrals with their roles and replication lag
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43424,7 +43971,7 @@ func (c *ClientWithResponses) GetCentralsWithResponse(ctx context.Context, param
 	return ParseGetCentralsResponse(rsp)
 }
 
-// PostCentralsAnnounceWithBodyWithResponse Tell agents where central is about to move; no address takes that back
+// PostCentralsAnnounceWithBodyWithResponse Announce central's future addresses to agents. An empty list withdraws the announcement
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43437,7 +43984,7 @@ func (c *ClientWithResponses) PostCentralsAnnounceWithBodyWithResponse(ctx conte
 	return ParsePostCentralsAnnounceResponse(rsp)
 }
 
-// PostCentralsAnnounceWithResponse Tell agents where central is about to move; no address takes that back
+// PostCentralsAnnounceWithResponse Announce central's future addresses to agents. An empty list withdraws the announcement
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43450,7 +43997,7 @@ func (c *ClientWithResponses) PostCentralsAnnounceWithResponse(ctx context.Conte
 	return ParsePostCentralsAnnounceResponse(rsp)
 }
 
-// PostCentralsHandOverWithBodyWithResponse Give the lead to another central; answered when that one leads
+// PostCentralsHandOverWithBodyWithResponse Hand leadership over to another central, and wait until it is the leader
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43463,7 +44010,7 @@ func (c *ClientWithResponses) PostCentralsHandOverWithBodyWithResponse(ctx conte
 	return ParsePostCentralsHandOverResponse(rsp)
 }
 
-// PostCentralsHandOverWithResponse Give the lead to another central; answered when that one leads
+// PostCentralsHandOverWithResponse Hand leadership over to another central, and wait until it is the leader
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43476,7 +44023,7 @@ func (c *ClientWithResponses) PostCentralsHandOverWithResponse(ctx context.Conte
 	return ParsePostCentralsHandOverResponse(rsp)
 }
 
-// GetChecksWithResponse Every Check
+// GetChecksWithResponse List checks
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43489,7 +44036,7 @@ func (c *ClientWithResponses) GetChecksWithResponse(ctx context.Context, params 
 	return ParseGetChecksResponse(rsp)
 }
 
-// DeleteChecksNameWithResponse Delete a Check
+// DeleteChecksNameWithResponse Delete one Check
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43502,7 +44049,7 @@ func (c *ClientWithResponses) DeleteChecksNameWithResponse(ctx context.Context, 
 	return ParseDeleteChecksNameResponse(rsp)
 }
 
-// GetChecksNameWithResponse One Check
+// GetChecksNameWithResponse Get one Check
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43515,7 +44062,7 @@ func (c *ClientWithResponses) GetChecksNameWithResponse(ctx context.Context, nam
 	return ParseGetChecksNameResponse(rsp)
 }
 
-// GetConfigWithResponse All ConfigSets
+// GetConfigWithResponse List ConfigSets
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43528,7 +44075,7 @@ func (c *ClientWithResponses) GetConfigWithResponse(ctx context.Context, params 
 	return ParseGetConfigResponse(rsp)
 }
 
-// GetConfigListWithResponse All ConfigSets
+// GetConfigListWithResponse List ConfigSets
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43541,7 +44088,7 @@ func (c *ClientWithResponses) GetConfigListWithResponse(ctx context.Context, par
 	return ParseGetConfigListResponse(rsp)
 }
 
-// DeleteConfigPathListWithResponse Remove a whole ConfigSet that no group lists
+// DeleteConfigPathListWithResponse Delete a ConfigSet that no group uses
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43554,7 +44101,7 @@ func (c *ClientWithResponses) DeleteConfigPathListWithResponse(ctx context.Conte
 	return ParseDeleteConfigPathListResponse(rsp)
 }
 
-// GetConfigPathListWithResponse The declared head of a path, or with `recursive` the ConfigSets at and below it
+// GetConfigPathListWithResponse Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43567,7 +44114,7 @@ func (c *ClientWithResponses) GetConfigPathListWithResponse(ctx context.Context,
 	return ParseGetConfigPathListResponse(rsp)
 }
 
-// PatchConfigPathListWithBodyWithResponse Set and remove several keys of a path in one job; `If-Match` is the version of the path
+// PatchConfigPathListWithBodyWithResponse Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43580,7 +44127,7 @@ func (c *ClientWithResponses) PatchConfigPathListWithBodyWithResponse(ctx contex
 	return ParsePatchConfigPathListResponse(rsp)
 }
 
-// PatchConfigPathListWithResponse Set and remove several keys of a path in one job; `If-Match` is the version of the path
+// PatchConfigPathListWithResponse Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43606,7 +44153,7 @@ func (c *ClientWithResponses) DeleteConfigPathKeyWithResponse(ctx context.Contex
 	return ParseDeleteConfigPathKeyResponse(rsp)
 }
 
-// GetConfigPathKeyWithResponse One key of the declared head, or of `version`
+// GetConfigPathKeyWithResponse Get one key from the head version, or from `version`
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43645,7 +44192,7 @@ func (c *ClientWithResponses) PutConfigPathKeyWithResponse(ctx context.Context, 
 	return ParsePutConfigPathKeyResponse(rsp)
 }
 
-// GetDependenciesWithResponse Which deployment refers to which, in the order of making
+// GetDependenciesWithResponse Get the dependency graph of deployments, in creation order
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43658,7 +44205,7 @@ func (c *ClientWithResponses) GetDependenciesWithResponse(ctx context.Context, p
 	return ParseGetDependenciesResponse(rsp)
 }
 
-// GetDependenciesGraphWithResponse Which deployment refers to which, in the order of making
+// GetDependenciesGraphWithResponse Get the dependency graph of deployments, in creation order
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43671,7 +44218,7 @@ func (c *ClientWithResponses) GetDependenciesGraphWithResponse(ctx context.Conte
 	return ParseGetDependenciesGraphResponse(rsp)
 }
 
-// PostDeployWithBodyWithResponse Order an offer at a path, or change that order
+// PostDeployWithBodyWithResponse Create or update a deployment
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43684,7 +44231,7 @@ func (c *ClientWithResponses) PostDeployWithBodyWithResponse(ctx context.Context
 	return ParsePostDeployResponse(rsp)
 }
 
-// PostDeployWithResponse Order an offer at a path, or change that order
+// PostDeployWithResponse Create or update a deployment
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43697,7 +44244,7 @@ func (c *ClientWithResponses) PostDeployWithResponse(ctx context.Context, params
 	return ParsePostDeployResponse(rsp)
 }
 
-// PostDeployPreviewWithBodyWithResponse Show the plan of an order; nothing is changed
+// PostDeployPreviewWithBodyWithResponse Preview the plan for a deployment without changing anything
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43710,7 +44257,7 @@ func (c *ClientWithResponses) PostDeployPreviewWithBodyWithResponse(ctx context.
 	return ParsePostDeployPreviewResponse(rsp)
 }
 
-// PostDeployPreviewWithResponse Show the plan of an order; nothing is changed
+// PostDeployPreviewWithResponse Preview the plan for a deployment without changing anything
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43723,7 +44270,7 @@ func (c *ClientWithResponses) PostDeployPreviewWithResponse(ctx context.Context,
 	return ParsePostDeployPreviewResponse(rsp)
 }
 
-// GetDeploymentsWithResponse Deployments, and how many there are in each state
+// GetDeploymentsWithResponse List deployments, with counts by state
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43736,7 +44283,7 @@ func (c *ClientWithResponses) GetDeploymentsWithResponse(ctx context.Context, pa
 	return ParseGetDeploymentsResponse(rsp)
 }
 
-// DeleteDeploymentsPathWithResponse Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone
+// DeleteDeploymentsPathWithResponse Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43749,7 +44296,7 @@ func (c *ClientWithResponses) DeleteDeploymentsPathWithResponse(ctx context.Cont
 	return ParseDeleteDeploymentsPathResponse(rsp)
 }
 
-// GetDeploymentsPathWithResponse One deployment
+// GetDeploymentsPathWithResponse Get a deployment
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43762,7 +44309,7 @@ func (c *ClientWithResponses) GetDeploymentsPathWithResponse(ctx context.Context
 	return ParseGetDeploymentsPathResponse(rsp)
 }
 
-// PostDeploymentsPathRollbackWithBodyWithResponse Order what ran before; its plan passes the gate
+// PostDeploymentsPathRollbackWithBodyWithResponse Roll back to the previous configuration. The usual plan approvals apply
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43775,7 +44322,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRollbackWithBodyWithResponse(ct
 	return ParsePostDeploymentsPathRollbackResponse(rsp)
 }
 
-// PostDeploymentsPathRollbackWithResponse Order what ran before; its plan passes the gate
+// PostDeploymentsPathRollbackWithResponse Roll back to the previous configuration. The usual plan approvals apply
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43788,7 +44335,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRollbackWithResponse(ctx contex
 	return ParsePostDeploymentsPathRollbackResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutAbortWithBodyWithResponse End what is ordered; an apply that has begun is stopped
+// PostDeploymentsPathRolloutAbortWithBodyWithResponse Abort the current operation, and stop a running apply
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43801,7 +44348,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutAbortWithBodyWithRespons
 	return ParsePostDeploymentsPathRolloutAbortResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutAbortWithResponse End what is ordered; an apply that has begun is stopped
+// PostDeploymentsPathRolloutAbortWithResponse Abort the current operation, and stop a running apply
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43814,7 +44361,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutAbortWithResponse(ctx co
 	return ParsePostDeploymentsPathRolloutAbortResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutPromoteWithBodyWithResponse Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+// PostDeploymentsPathRolloutPromoteWithBodyWithResponse Approve the pending plan. In the state `unknown`, create a new plan
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43827,7 +44374,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutPromoteWithBodyWithRespo
 	return ParsePostDeploymentsPathRolloutPromoteResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutPromoteWithResponse Let the plan at the gate be applied, or approve it; in `unknown`: plan anew
+// PostDeploymentsPathRolloutPromoteWithResponse Approve the pending plan. In the state `unknown`, create a new plan
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43840,7 +44387,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutPromoteWithResponse(ctx 
 	return ParsePostDeploymentsPathRolloutPromoteResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutRetryWithBodyWithResponse Plan anew what is declared, and put drift right
+// PostDeploymentsPathRolloutRetryWithBodyWithResponse Plan the deployment again and repair drift
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43853,7 +44400,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutRetryWithBodyWithRespons
 	return ParsePostDeploymentsPathRolloutRetryResponse(rsp)
 }
 
-// PostDeploymentsPathRolloutRetryWithResponse Plan anew what is declared, and put drift right
+// PostDeploymentsPathRolloutRetryWithResponse Plan the deployment again and repair drift
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43866,7 +44413,7 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutRetryWithResponse(ctx co
 	return ParsePostDeploymentsPathRolloutRetryResponse(rsp)
 }
 
-// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43879,7 +44426,7 @@ func (c *ClientWithResponses) PostDeploymentsPathStatePushWithBodyWithResponse(c
 	return ParsePostDeploymentsPathStatePushResponse(rsp)
 }
 
-// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state. Requires the publisher role, and approval rules apply
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43892,7 +44439,7 @@ func (c *ClientWithResponses) PostDeploymentsPathStatePushWithResponse(ctx conte
 	return ParsePostDeploymentsPathStatePushResponse(rsp)
 }
 
-// PostDiffWithBodyWithResponse What would change
+// PostDiffWithBodyWithResponse Show what manifests would change
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43905,7 +44452,7 @@ func (c *ClientWithResponses) PostDiffWithBodyWithResponse(ctx context.Context, 
 	return ParsePostDiffResponse(rsp)
 }
 
-// PostDiffWithResponse What would change
+// PostDiffWithResponse Show what manifests would change
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43918,7 +44465,7 @@ func (c *ClientWithResponses) PostDiffWithResponse(ctx context.Context, params *
 	return ParsePostDiffResponse(rsp)
 }
 
-// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse What would change
+// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -43931,7 +44478,7 @@ func (c *ClientWithResponses) PostDiffWithApplicationVndKonorSourcesPlusJSONBody
 	return ParsePostDiffResponse(rsp)
 }
 
-// GetEnginePlansPathWithResponse The newest plan of a deployment's engine
+// GetEnginePlansPathWithResponse Get the latest engine plan of a deployment
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43944,7 +44491,7 @@ func (c *ClientWithResponses) GetEnginePlansPathWithResponse(ctx context.Context
 	return ParseGetEnginePlansPathResponse(rsp)
 }
 
-// GetEngineStatesPathWithResponse Read a deployment's engine state; needs the publisher role, and is audited
+// GetEngineStatesPathWithResponse Get a deployment's engine state. Requires the publisher role and is recorded in the audit log
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43957,7 +44504,7 @@ func (c *ClientWithResponses) GetEngineStatesPathWithResponse(ctx context.Contex
 	return ParseGetEngineStatesPathResponse(rsp)
 }
 
-// GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
+// GetEventsWithResponse Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43970,7 +44517,7 @@ func (c *ClientWithResponses) GetEventsWithResponse(ctx context.Context, params 
 	return ParseGetEventsResponse(rsp)
 }
 
-// GetFleetDiffWithResponse What nodes run that restored or copied data lacks: what taking over changes
+// GetFleetDiffWithResponse Preview a takeover: compare the revisions on the nodes with restored or copied data
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43983,7 +44530,7 @@ func (c *ClientWithResponses) GetFleetDiffWithResponse(ctx context.Context, para
 	return ParseGetFleetDiffResponse(rsp)
 }
 
-// GetFreezeWithResponse Whether the cluster is frozen
+// GetFreezeWithResponse Get the freeze status of the cluster
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -43996,7 +44543,7 @@ func (c *ClientWithResponses) GetFreezeWithResponse(ctx context.Context, params 
 	return ParseGetFreezeResponse(rsp)
 }
 
-// PostFreezeWithResponse Freeze: stop all new stages
+// PostFreezeWithResponse Freeze the cluster: pause all new rollouts
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44009,7 +44556,7 @@ func (c *ClientWithResponses) PostFreezeWithResponse(ctx context.Context, params
 	return ParsePostFreezeResponse(rsp)
 }
 
-// GetGitopsHistoryWithResponse The commits of deployments, newest first, also of deleted ones; from the audit
+// GetGitopsHistoryWithResponse List deployment commits from the audit log, newest first. Includes deleted deployments
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44022,7 +44569,7 @@ func (c *ClientWithResponses) GetGitopsHistoryWithResponse(ctx context.Context, 
 	return ParseGetGitopsHistoryResponse(rsp)
 }
 
-// GetGitopsStatusWithResponse All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last
+// GetGitopsStatusWithResponse List all sources, and the deployments that are delivered to Git with their last Argo CD status
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44035,7 +44582,7 @@ func (c *ClientWithResponses) GetGitopsStatusWithResponse(ctx context.Context, p
 	return ParseGetGitopsStatusResponse(rsp)
 }
 
-// PostGitopsSyncWithBodyWithResponse Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+// PostGitopsSyncWithBodyWithResponse Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44048,7 +44595,7 @@ func (c *ClientWithResponses) PostGitopsSyncWithBodyWithResponse(ctx context.Con
 	return ParsePostGitopsSyncResponse(rsp)
 }
 
-// PostGitopsSyncWithResponse Read one source now, or put one deployment right in Git and Argo CD; the latter is a job
+// PostGitopsSyncWithResponse Poll a source now, or start a job that reconciles a deployment in Git and Argo CD
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44061,7 +44608,7 @@ func (c *ClientWithResponses) PostGitopsSyncWithResponse(ctx context.Context, pa
 	return ParsePostGitopsSyncResponse(rsp)
 }
 
-// GetGossipWithResponse Members of gossip as central sees them, and how far its keys are
+// GetGossipWithResponse Get the gossip members and the key rotation status
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44074,7 +44621,7 @@ func (c *ClientWithResponses) GetGossipWithResponse(ctx context.Context, params 
 	return ParseGetGossipResponse(rsp)
 }
 
-// PostGossipRotationWithResponse Rotate the group key of gossip; no member is dropped
+// PostGossipRotationWithResponse Rotate the gossip key without disconnecting members
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44087,7 +44634,7 @@ func (c *ClientWithResponses) PostGossipRotationWithResponse(ctx context.Context
 	return ParsePostGossipRotationResponse(rsp)
 }
 
-// GetGroupsWithResponse Groups
+// GetGroupsWithResponse List groups
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44113,7 +44660,7 @@ func (c *ClientWithResponses) DeleteGroupsNameWithResponse(ctx context.Context, 
 	return ParseDeleteGroupsNameResponse(rsp)
 }
 
-// GetGroupsNameWithResponse One group: what it committed, what it rolls out, what it holds back
+// GetGroupsNameWithResponse Get a group with its committed revision, rollout and held paths
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44126,7 +44673,7 @@ func (c *ClientWithResponses) GetGroupsNameWithResponse(ctx context.Context, nam
 	return ParseGetGroupsNameResponse(rsp)
 }
 
-// GetGroupsNameDiffWithResponse What differs between two revisions
+// GetGroupsNameDiffWithResponse Compare two revisions
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44139,7 +44686,7 @@ func (c *ClientWithResponses) GetGroupsNameDiffWithResponse(ctx context.Context,
 	return ParseGetGroupsNameDiffResponse(rsp)
 }
 
-// GetGroupsNameEffectiveWithResponse The effective configuration, committed or of `revision`, and where each value comes from
+// GetGroupsNameEffectiveWithResponse Get the merged configuration of the committed revision or of `revision`, with the origin of each value
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44152,7 +44699,7 @@ func (c *ClientWithResponses) GetGroupsNameEffectiveWithResponse(ctx context.Con
 	return ParseGetGroupsNameEffectiveResponse(rsp)
 }
 
-// GetGroupsNameNodesWithResponse How far each node of the group is
+// GetGroupsNameNodesWithResponse List the nodes of a group with their rollout progress
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44165,7 +44712,7 @@ func (c *ClientWithResponses) GetGroupsNameNodesWithResponse(ctx context.Context
 	return ParseGetGroupsNameNodesResponse(rsp)
 }
 
-// GetGroupsNameRevisionsWithResponse The revisions of a group, newest first
+// GetGroupsNameRevisionsWithResponse List the revisions of a group, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44178,11 +44725,13 @@ func (c *ClientWithResponses) GetGroupsNameRevisionsWithResponse(ctx context.Con
 	return ParseGetGroupsNameRevisionsResponse(rsp)
 }
 
-// GetGroupsNameRevisionsRevisionCourseWithResponse How the rollout of a revision went: waves, nodes, checks and decisions, with their times
+// GetGroupsNameRevisionsRevisionCourseWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
 //
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
+//
+// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 func (c *ClientWithResponses) GetGroupsNameRevisionsRevisionCourseWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionCourseResponse, error) {
 	rsp, err := c.GetGroupsNameRevisionsRevisionCourse(ctx, name, revision, params, reqEditors...)
 	if err != nil {
@@ -44191,7 +44740,20 @@ func (c *ClientWithResponses) GetGroupsNameRevisionsRevisionCourseWithResponse(c
 	return ParseGetGroupsNameRevisionsRevisionCourseResponse(rsp)
 }
 
-// PostGroupsNameRollbackWithBodyWithResponse Roll back: a new revision that restores the pins of revision `to`, or of the one before
+// GetGroupsNameRevisionsRevisionTimelineWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/timeline (the `GetGroupsNameRevisionsRevisionTimeline` operationId).
+func (c *ClientWithResponses) GetGroupsNameRevisionsRevisionTimelineWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionTimelineParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionTimelineResponse, error) {
+	rsp, err := c.GetGroupsNameRevisionsRevisionTimeline(ctx, name, revision, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetGroupsNameRevisionsRevisionTimelineResponse(rsp)
+}
+
+// PostGroupsNameRollbackWithBodyWithResponse Roll back: create a revision that restores revision `to`, or the previous revision
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44204,7 +44766,7 @@ func (c *ClientWithResponses) PostGroupsNameRollbackWithBodyWithResponse(ctx con
 	return ParsePostGroupsNameRollbackResponse(rsp)
 }
 
-// PostGroupsNameRollbackWithResponse Roll back: a new revision that restores the pins of revision `to`, or of the one before
+// PostGroupsNameRollbackWithResponse Roll back: create a revision that restores revision `to`, or the previous revision
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44217,7 +44779,7 @@ func (c *ClientWithResponses) PostGroupsNameRollbackWithResponse(ctx context.Con
 	return ParsePostGroupsNameRollbackResponse(rsp)
 }
 
-// PostGroupsNameRolloutAbortWithResponse Abort the rollout: nodes go back to what is committed
+// PostGroupsNameRolloutAbortWithResponse Abort the rollout and return the nodes to the committed revision
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44230,7 +44792,7 @@ func (c *ClientWithResponses) PostGroupsNameRolloutAbortWithResponse(ctx context
 	return ParsePostGroupsNameRolloutAbortResponse(rsp)
 }
 
-// PostGroupsNameRolloutKeepWithResponse Keep the running version after a rollback: declare it as the head of each held path
+// PostGroupsNameRolloutKeepWithResponse Accept a rollback: make the running version the head of each held path
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44243,7 +44805,7 @@ func (c *ClientWithResponses) PostGroupsNameRolloutKeepWithResponse(ctx context.
 	return ParsePostGroupsNameRolloutKeepResponse(rsp)
 }
 
-// PostGroupsNameRolloutPauseWithResponse Pause the rollout: no further node gets the candidate
+// PostGroupsNameRolloutPauseWithResponse Pause the rollout, so that no more nodes receive the candidate
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44256,7 +44818,7 @@ func (c *ClientWithResponses) PostGroupsNameRolloutPauseWithResponse(ctx context
 	return ParsePostGroupsNameRolloutPauseResponse(rsp)
 }
 
-// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+// PostGroupsNameRolloutPromoteWithResponse Promote a rollout that is waiting for manual promotion
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44282,7 +44844,7 @@ func (c *ClientWithResponses) PostGroupsNameRolloutResumeWithResponse(ctx contex
 	return ParsePostGroupsNameRolloutResumeResponse(rsp)
 }
 
-// PostGroupsNameRolloutRetryWithResponse Retry what was rejected, quarantined or held back
+// PostGroupsNameRolloutRetryWithResponse Retry a rejected, quarantined or held change
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44295,7 +44857,7 @@ func (c *ClientWithResponses) PostGroupsNameRolloutRetryWithResponse(ctx context
 	return ParsePostGroupsNameRolloutRetryResponse(rsp)
 }
 
-// PostGroupsNameTokensWithBodyWithResponse Create a subscription token; its secret is in this answer only
+// PostGroupsNameTokensWithBodyWithResponse Create a join token for a group. The secret is returned only once
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44308,7 +44870,7 @@ func (c *ClientWithResponses) PostGroupsNameTokensWithBodyWithResponse(ctx conte
 	return ParsePostGroupsNameTokensResponse(rsp)
 }
 
-// PostGroupsNameTokensWithResponse Create a subscription token; its secret is in this answer only
+// PostGroupsNameTokensWithResponse Create a join token for a group. The secret is returned only once
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44321,7 +44883,7 @@ func (c *ClientWithResponses) PostGroupsNameTokensWithResponse(ctx context.Conte
 	return ParsePostGroupsNameTokensResponse(rsp)
 }
 
-// GetGroupsNameUndoWithResponse The revision whose content an undo would bring back now: `to` of a rollback
+// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore by default
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44334,7 +44896,7 @@ func (c *ClientWithResponses) GetGroupsNameUndoWithResponse(ctx context.Context,
 	return ParseGetGroupsNameUndoResponse(rsp)
 }
 
-// GetHistoryPathWithResponse The versions of a path, newest first
+// GetHistoryPathWithResponse List the versions of a ConfigSet, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44347,7 +44909,7 @@ func (c *ClientWithResponses) GetHistoryPathWithResponse(ctx context.Context, pa
 	return ParseGetHistoryPathResponse(rsp)
 }
 
-// PostHooksGitWithResponse A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it
+// PostHooksGitWithResponse Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44360,7 +44922,7 @@ func (c *ClientWithResponses) PostHooksGitWithResponse(ctx context.Context, para
 	return ParsePostHooksGitResponse(rsp)
 }
 
-// GetJobsWithResponse Jobs, newest first
+// GetJobsWithResponse List jobs, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44373,7 +44935,7 @@ func (c *ClientWithResponses) GetJobsWithResponse(ctx context.Context, params *G
 	return ParseGetJobsResponse(rsp)
 }
 
-// GetJobsIDWithResponse One job
+// GetJobsIDWithResponse Get a job
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44386,7 +44948,7 @@ func (c *ClientWithResponses) GetJobsIDWithResponse(ctx context.Context, id stri
 	return ParseGetJobsIDResponse(rsp)
 }
 
-// PostJobsIDCancelWithBodyWithResponse Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+// PostJobsIDCancelWithBodyWithResponse Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44399,7 +44961,7 @@ func (c *ClientWithResponses) PostJobsIDCancelWithBodyWithResponse(ctx context.C
 	return ParsePostJobsIDCancelResponse(rsp)
 }
 
-// PostJobsIDCancelWithResponse Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed
+// PostJobsIDCancelWithResponse Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44412,7 +44974,7 @@ func (c *ClientWithResponses) PostJobsIDCancelWithResponse(ctx context.Context, 
 	return ParsePostJobsIDCancelResponse(rsp)
 }
 
-// GetJobsIDLogWithResponse What the engines of a job said, without secrets; as SSE from the first line until the event `end`
+// GetJobsIDLogWithResponse Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44425,7 +44987,7 @@ func (c *ClientWithResponses) GetJobsIDLogWithResponse(ctx context.Context, id s
 	return ParseGetJobsIDLogResponse(rsp)
 }
 
-// GetJobsIDPlanWithResponse The plan that the job runs
+// GetJobsIDPlanWithResponse Get the plan of a job
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44438,7 +45000,7 @@ func (c *ClientWithResponses) GetJobsIDPlanWithResponse(ctx context.Context, id 
 	return ParseGetJobsIDPlanResponse(rsp)
 }
 
-// PostJobsIDRetryWithResponse Retry what is paused or failed
+// PostJobsIDRetryWithResponse Retry a paused or failed job
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44451,7 +45013,7 @@ func (c *ClientWithResponses) PostJobsIDRetryWithResponse(ctx context.Context, i
 	return ParsePostJobsIDRetryResponse(rsp)
 }
 
-// GetKeysWithResponse API keys, never the keys themselves
+// GetKeysWithResponse List API keys, without their secrets
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44464,7 +45026,7 @@ func (c *ClientWithResponses) GetKeysWithResponse(ctx context.Context, params *G
 	return ParseGetKeysResponse(rsp)
 }
 
-// PostKeysWithBodyWithResponse Create an API key; it is in this answer only
+// PostKeysWithBodyWithResponse Create an API key. The secret is returned only once
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44477,7 +45039,7 @@ func (c *ClientWithResponses) PostKeysWithBodyWithResponse(ctx context.Context, 
 	return ParsePostKeysResponse(rsp)
 }
 
-// PostKeysWithResponse Create an API key; it is in this answer only
+// PostKeysWithResponse Create an API key. The secret is returned only once
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44490,7 +45052,7 @@ func (c *ClientWithResponses) PostKeysWithResponse(ctx context.Context, params *
 	return ParsePostKeysResponse(rsp)
 }
 
-// PostKeysRotationWithResponse Replace the first key of the cluster, with which this is asked for; the new one is in this answer
+// PostKeysRotationWithResponse Rotate the root key. Call this with the current root key. The response contains the new one
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44503,7 +45065,7 @@ func (c *ClientWithResponses) PostKeysRotationWithResponse(ctx context.Context, 
 	return ParsePostKeysRotationResponse(rsp)
 }
 
-// DeleteKeysIDWithResponse Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys
+// DeleteKeysIDWithResponse Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44516,7 +45078,7 @@ func (c *ClientWithResponses) DeleteKeysIDWithResponse(ctx context.Context, id s
 	return ParseDeleteKeysIDResponse(rsp)
 }
 
-// PostKeysIDAllowWithResponse Let `person/NAME` in again; browsers have to sign in anew
+// PostKeysIDAllowWithResponse Restore access for `person/NAME`. The user must sign in again
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44529,7 +45091,7 @@ func (c *ClientWithResponses) PostKeysIDAllowWithResponse(ctx context.Context, i
 	return ParsePostKeysIDAllowResponse(rsp)
 }
 
-// GetMomentWithResponse The record that was the newest at a time: `?at=` with it shows what central knew then
+// GetMomentWithResponse Find the latest record at a point in time. Pass it as `?at=` to read the state at that time
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44542,7 +45104,7 @@ func (c *ClientWithResponses) GetMomentWithResponse(ctx context.Context, params 
 	return ParseGetMomentResponse(rsp)
 }
 
-// GetNamespacesWithResponse Every Namespace
+// GetNamespacesWithResponse List namespaces
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44555,7 +45117,7 @@ func (c *ClientWithResponses) GetNamespacesWithResponse(ctx context.Context, par
 	return ParseGetNamespacesResponse(rsp)
 }
 
-// DeleteNamespacesNameWithResponse Delete a Namespace
+// DeleteNamespacesNameWithResponse Delete one Namespace
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44568,7 +45130,7 @@ func (c *ClientWithResponses) DeleteNamespacesNameWithResponse(ctx context.Conte
 	return ParseDeleteNamespacesNameResponse(rsp)
 }
 
-// GetNamespacesNameWithResponse One Namespace
+// GetNamespacesNameWithResponse Get one Namespace
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44581,7 +45143,7 @@ func (c *ClientWithResponses) GetNamespacesNameWithResponse(ctx context.Context,
 	return ParseGetNamespacesNameResponse(rsp)
 }
 
-// GetNeedsWithResponse What waits for a person or went wrong, the gravest first; one item for each cause
+// GetNeedsWithResponse List the problems that need attention, most severe first, with one item per cause
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44594,7 +45156,7 @@ func (c *ClientWithResponses) GetNeedsWithResponse(ctx context.Context, params *
 	return ParseGetNeedsResponse(rsp)
 }
 
-// GetNodeMapWithResponse The names of all nodes by a label, and by where each stands with the revision of its group
+// GetNodeMapWithResponse List all node names, grouped by a label and by rollout status
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44607,7 +45169,7 @@ func (c *ClientWithResponses) GetNodeMapWithResponse(ctx context.Context, params
 	return ParseGetNodeMapResponse(rsp)
 }
 
-// GetNodesWithResponse Nodes
+// GetNodesWithResponse List nodes
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44633,7 +45195,7 @@ func (c *ClientWithResponses) DeleteNodesNameWithResponse(ctx context.Context, n
 	return ParseDeleteNodesNameResponse(rsp)
 }
 
-// GetNodesNameWithResponse One node
+// GetNodesNameWithResponse Get a node
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44646,7 +45208,7 @@ func (c *ClientWithResponses) GetNodesNameWithResponse(ctx context.Context, name
 	return ParseGetNodesNameResponse(rsp)
 }
 
-// PostNodesNameDrainWithResponse Drain: the node keeps what it runs and gets no further rollout
+// PostNodesNameDrainWithResponse Drain a node. It stays on its current revisions, and rollouts skip it
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44659,7 +45221,7 @@ func (c *ClientWithResponses) PostNodesNameDrainWithResponse(ctx context.Context
 	return ParsePostNodesNameDrainResponse(rsp)
 }
 
-// PostNodesNameForgetWithBodyWithResponse Stop waiting for an absent process, until it runs on this node again
+// PostNodesNameForgetWithBodyWithResponse Stop waiting for a missing process until it runs on this node again
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44672,7 +45234,7 @@ func (c *ClientWithResponses) PostNodesNameForgetWithBodyWithResponse(ctx contex
 	return ParsePostNodesNameForgetResponse(rsp)
 }
 
-// PostNodesNameForgetWithResponse Stop waiting for an absent process, until it runs on this node again
+// PostNodesNameForgetWithResponse Stop waiting for a missing process until it runs on this node again
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44685,7 +45247,7 @@ func (c *ClientWithResponses) PostNodesNameForgetWithResponse(ctx context.Contex
 	return ParsePostNodesNameForgetResponse(rsp)
 }
 
-// GetNodesNameHealthWithResponse How a node does, and did
+// GetNodesNameHealthWithResponse Get the current and past health of a node
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44698,7 +45260,7 @@ func (c *ClientWithResponses) GetNodesNameHealthWithResponse(ctx context.Context
 	return ParseGetNodesNameHealthResponse(rsp)
 }
 
-// PostNodesNameUndrainWithResponse End a drain: the node gets what its groups committed meanwhile, and counts again
+// PostNodesNameUndrainWithResponse End a drain. The node receives the committed revisions and takes part in rollouts again
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44711,7 +45273,7 @@ func (c *ClientWithResponses) PostNodesNameUndrainWithResponse(ctx context.Conte
 	return ParsePostNodesNameUndrainResponse(rsp)
 }
 
-// GetOffersWithResponse Every Offer
+// GetOffersWithResponse List offers
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44724,7 +45286,7 @@ func (c *ClientWithResponses) GetOffersWithResponse(ctx context.Context, params 
 	return ParseGetOffersResponse(rsp)
 }
 
-// DeleteOffersNameWithResponse Delete a Offer
+// DeleteOffersNameWithResponse Delete one Offer
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44737,7 +45299,7 @@ func (c *ClientWithResponses) DeleteOffersNameWithResponse(ctx context.Context, 
 	return ParseDeleteOffersNameResponse(rsp)
 }
 
-// GetOffersNameWithResponse One Offer
+// GetOffersNameWithResponse Get one Offer
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44750,7 +45312,7 @@ func (c *ClientWithResponses) GetOffersNameWithResponse(ctx context.Context, nam
 	return ParseGetOffersNameResponse(rsp)
 }
 
-// GetOpenapiJSONWithResponse This document
+// GetOpenapiJSONWithResponse Get this OpenAPI document
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44763,7 +45325,7 @@ func (c *ClientWithResponses) GetOpenapiJSONWithResponse(ctx context.Context, pa
 	return ParseGetOpenapiJSONResponse(rsp)
 }
 
-// GetOverviewWithResponse The rollouts and deployments that go on by themselves, and the rest in numbers
+// GetOverviewWithResponse List the rollouts and deployments in progress, with counts for the rest
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44776,7 +45338,7 @@ func (c *ClientWithResponses) GetOverviewWithResponse(ctx context.Context, param
 	return ParseGetOverviewResponse(rsp)
 }
 
-// PostPlanWithBodyWithResponse The compiled plan and its digest
+// PostPlanWithBodyWithResponse Compile manifests into a plan, and return it with its digest
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44789,7 +45351,7 @@ func (c *ClientWithResponses) PostPlanWithBodyWithResponse(ctx context.Context, 
 	return ParsePostPlanResponse(rsp)
 }
 
-// PostPlanWithResponse The compiled plan and its digest
+// PostPlanWithResponse Compile manifests into a plan, and return it with its digest
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44802,7 +45364,7 @@ func (c *ClientWithResponses) PostPlanWithResponse(ctx context.Context, params *
 	return ParsePostPlanResponse(rsp)
 }
 
-// PostPlanWithApplicationVndKonorSourcesPlusJSONBodyWithResponse The compiled plan and its digest
+// PostPlanWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Compile manifests into a plan, and return it with its digest
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44815,7 +45377,7 @@ func (c *ClientWithResponses) PostPlanWithApplicationVndKonorSourcesPlusJSONBody
 	return ParsePostPlanResponse(rsp)
 }
 
-// GetPoliciesWithResponse Policies, built in and declared
+// GetPoliciesWithResponse List built-in and custom policies
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44828,7 +45390,7 @@ func (c *ClientWithResponses) GetPoliciesWithResponse(ctx context.Context, param
 	return ParseGetPoliciesResponse(rsp)
 }
 
-// PostPoliciesCheckWithBodyWithResponse Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheckWithBodyWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44841,7 +45403,7 @@ func (c *ClientWithResponses) PostPoliciesCheckWithBodyWithResponse(ctx context.
 	return ParsePostPoliciesCheckResponse(rsp)
 }
 
-// PostPoliciesCheckWithResponse Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheckWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44854,7 +45416,7 @@ func (c *ClientWithResponses) PostPoliciesCheckWithResponse(ctx context.Context,
 	return ParsePostPoliciesCheckResponse(rsp)
 }
 
-// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Play policies through, and tell the shortest story that breaks a promise
+// PostPoliciesCheckWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Check policies, and return the shortest counterexample for a violated guarantee
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44867,7 +45429,7 @@ func (c *ClientWithResponses) PostPoliciesCheckWithApplicationVndKonorSourcesPlu
 	return ParsePostPoliciesCheckResponse(rsp)
 }
 
-// DeletePoliciesNameWithResponse Delete a declared policy
+// DeletePoliciesNameWithResponse Delete a custom policy
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44880,7 +45442,7 @@ func (c *ClientWithResponses) DeletePoliciesNameWithResponse(ctx context.Context
 	return ParseDeletePoliciesNameResponse(rsp)
 }
 
-// GetPoliciesNameWithResponse One policy with its machine
+// GetPoliciesNameWithResponse Get a policy with its statechart
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44893,7 +45455,7 @@ func (c *ClientWithResponses) GetPoliciesNameWithResponse(ctx context.Context, n
 	return ParseGetPoliciesNameResponse(rsp)
 }
 
-// GetQuotasWithResponse The namespaces that have a quota, and how much of it is used
+// GetQuotasWithResponse List the Namespaces that have a quota, with their usage
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44906,7 +45468,7 @@ func (c *ClientWithResponses) GetQuotasWithResponse(ctx context.Context, params 
 	return ParseGetQuotasResponse(rsp)
 }
 
-// GetQuotasPathWithResponse The quota of one namespace
+// GetQuotasPathWithResponse Get the quota of a Namespace
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44919,7 +45481,7 @@ func (c *ClientWithResponses) GetQuotasPathWithResponse(ctx context.Context, pat
 	return ParseGetQuotasPathResponse(rsp)
 }
 
-// GetRecordsWithResponse The records around a sequence, the oldest first: each is a moment for `?at=`
+// GetRecordsWithResponse List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44932,7 +45494,7 @@ func (c *ClientWithResponses) GetRecordsWithResponse(ctx context.Context, params
 	return ParseGetRecordsResponse(rsp)
 }
 
-// GetRecordsSeqWithResponse One record, with what its actors said to one another
+// GetRecordsSeqWithResponse Get a journal record with the messages between its actors
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44945,7 +45507,7 @@ func (c *ClientWithResponses) GetRecordsSeqWithResponse(ctx context.Context, seq
 	return ParseGetRecordsSeqResponse(rsp)
 }
 
-// GetRehearsalsWithResponse The caller's rehearsals that this central remembers, newest first
+// GetRehearsalsWithResponse List the caller's recent rehearsals on this central, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44958,7 +45520,7 @@ func (c *ClientWithResponses) GetRehearsalsWithResponse(ctx context.Context, par
 	return ParseGetRehearsalsResponse(rsp)
 }
 
-// PostRehearsalsWithBodyWithResponse Play manifests on a simulated copy of this cluster; nothing changes
+// PostRehearsalsWithBodyWithResponse Rehearse manifests on a simulated copy of this cluster, without changing anything
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44971,7 +45533,7 @@ func (c *ClientWithResponses) PostRehearsalsWithBodyWithResponse(ctx context.Con
 	return ParsePostRehearsalsResponse(rsp)
 }
 
-// PostRehearsalsWithResponse Play manifests on a simulated copy of this cluster; nothing changes
+// PostRehearsalsWithResponse Rehearse manifests on a simulated copy of this cluster, without changing anything
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -44984,7 +45546,7 @@ func (c *ClientWithResponses) PostRehearsalsWithResponse(ctx context.Context, pa
 	return ParsePostRehearsalsResponse(rsp)
 }
 
-// DeleteRehearsalsIDWithResponse Cancel a rehearsal; its report is of the seeds that were played
+// DeleteRehearsalsIDWithResponse Cancel a rehearsal. The report covers the completed seeds
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -44997,7 +45559,7 @@ func (c *ClientWithResponses) DeleteRehearsalsIDWithResponse(ctx context.Context
 	return ParseDeleteRehearsalsIDResponse(rsp)
 }
 
-// GetRehearsalsIDWithResponse One rehearsal, with its report once it has ended
+// GetRehearsalsIDWithResponse Get a rehearsal, with its report if it has finished
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45010,7 +45572,7 @@ func (c *ClientWithResponses) GetRehearsalsIDWithResponse(ctx context.Context, i
 	return ParseGetRehearsalsIDResponse(rsp)
 }
 
-// GetRehearsalsIDEventsWithResponse Its progress as it is played (SSE): `progress`, and `ended` with the report
+// GetRehearsalsIDEventsWithResponse Stream the progress of a rehearsal (SSE). The final `ended` event contains the report
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45023,7 +45585,7 @@ func (c *ClientWithResponses) GetRehearsalsIDEventsWithResponse(ctx context.Cont
 	return ParseGetRehearsalsIDEventsResponse(rsp)
 }
 
-// GetRequestsWithResponse Requests, the newest first: your own, and those of what you may edit or publish
+// GetRequestsWithResponse List your own change requests and those for resources that you may edit or publish, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45036,7 +45598,7 @@ func (c *ClientWithResponses) GetRequestsWithResponse(ctx context.Context, param
 	return ParseGetRequestsResponse(rsp)
 }
 
-// PostRequestsWithBodyWithResponse Ask for a change; with `submit` it goes to its reviewers at once
+// PostRequestsWithBodyWithResponse Create a change request. With `submit`, also submit it for review
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45049,7 +45611,7 @@ func (c *ClientWithResponses) PostRequestsWithBodyWithResponse(ctx context.Conte
 	return ParsePostRequestsResponse(rsp)
 }
 
-// PostRequestsWithResponse Ask for a change; with `submit` it goes to its reviewers at once
+// PostRequestsWithResponse Create a change request. With `submit`, also submit it for review
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45062,7 +45624,7 @@ func (c *ClientWithResponses) PostRequestsWithResponse(ctx context.Context, para
 	return ParsePostRequestsResponse(rsp)
 }
 
-// GetRequestsIDWithResponse One request
+// GetRequestsIDWithResponse Get a change request
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45075,7 +45637,7 @@ func (c *ClientWithResponses) GetRequestsIDWithResponse(ctx context.Context, id 
 	return ParseGetRequestsIDResponse(rsp)
 }
 
-// PutRequestsIDWithBodyWithResponse Write it anew: approvals of what it was are taken back
+// PutRequestsIDWithBodyWithResponse Replace the content of a change request. This clears its approvals
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45088,7 +45650,7 @@ func (c *ClientWithResponses) PutRequestsIDWithBodyWithResponse(ctx context.Cont
 	return ParsePutRequestsIDResponse(rsp)
 }
 
-// PutRequestsIDWithResponse Write it anew: approvals of what it was are taken back
+// PutRequestsIDWithResponse Replace the content of a change request. This clears its approvals
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45101,7 +45663,7 @@ func (c *ClientWithResponses) PutRequestsIDWithResponse(ctx context.Context, id 
 	return ParsePutRequestsIDResponse(rsp)
 }
 
-// PostRequestsIDApproveWithBodyWithResponse Agree to its plan: nobody does who wrote a part of it
+// PostRequestsIDApproveWithBodyWithResponse Approve the plan of a change request. Authors cannot approve it
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45114,7 +45676,7 @@ func (c *ClientWithResponses) PostRequestsIDApproveWithBodyWithResponse(ctx cont
 	return ParsePostRequestsIDApproveResponse(rsp)
 }
 
-// PostRequestsIDApproveWithResponse Agree to its plan: nobody does who wrote a part of it
+// PostRequestsIDApproveWithResponse Approve the plan of a change request. Authors cannot approve it
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45127,7 +45689,7 @@ func (c *ClientWithResponses) PostRequestsIDApproveWithResponse(ctx context.Cont
 	return ParsePostRequestsIDApproveResponse(rsp)
 }
 
-// GetRequestsIDDiffWithResponse What publishing it now would change
+// GetRequestsIDDiffWithResponse Show what publishing the change request would change now
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45140,7 +45702,7 @@ func (c *ClientWithResponses) GetRequestsIDDiffWithResponse(ctx context.Context,
 	return ParseGetRequestsIDDiffResponse(rsp)
 }
 
-// PostRequestsIDPublishWithBodyWithResponse Publish what is approved: a job like any other
+// PostRequestsIDPublishWithBodyWithResponse Publish an approved change request as a job
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45153,7 +45715,7 @@ func (c *ClientWithResponses) PostRequestsIDPublishWithBodyWithResponse(ctx cont
 	return ParsePostRequestsIDPublishResponse(rsp)
 }
 
-// PostRequestsIDPublishWithResponse Publish what is approved: a job like any other
+// PostRequestsIDPublishWithResponse Publish an approved change request as a job
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45166,7 +45728,7 @@ func (c *ClientWithResponses) PostRequestsIDPublishWithResponse(ctx context.Cont
 	return ParsePostRequestsIDPublishResponse(rsp)
 }
 
-// PostRequestsIDRejectWithBodyWithResponse Send it back, with a reason
+// PostRequestsIDRejectWithBodyWithResponse Reject a change request, with a reason
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45179,7 +45741,7 @@ func (c *ClientWithResponses) PostRequestsIDRejectWithBodyWithResponse(ctx conte
 	return ParsePostRequestsIDRejectResponse(rsp)
 }
 
-// PostRequestsIDRejectWithResponse Send it back, with a reason
+// PostRequestsIDRejectWithResponse Reject a change request, with a reason
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45192,7 +45754,7 @@ func (c *ClientWithResponses) PostRequestsIDRejectWithResponse(ctx context.Conte
 	return ParsePostRequestsIDRejectResponse(rsp)
 }
 
-// PostRequestsIDSubmitWithBodyWithResponse Ask for reviews; a stale one is compiled anew
+// PostRequestsIDSubmitWithBodyWithResponse Submit a change request for review. Central recompiles a stale request
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45205,7 +45767,7 @@ func (c *ClientWithResponses) PostRequestsIDSubmitWithBodyWithResponse(ctx conte
 	return ParsePostRequestsIDSubmitResponse(rsp)
 }
 
-// PostRequestsIDSubmitWithResponse Ask for reviews; a stale one is compiled anew
+// PostRequestsIDSubmitWithResponse Submit a change request for review. Central recompiles a stale request
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45218,7 +45780,7 @@ func (c *ClientWithResponses) PostRequestsIDSubmitWithResponse(ctx context.Conte
 	return ParsePostRequestsIDSubmitResponse(rsp)
 }
 
-// PostRequestsIDWithdrawWithBodyWithResponse Give it up
+// PostRequestsIDWithdrawWithBodyWithResponse Withdraw a change request
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45231,7 +45793,7 @@ func (c *ClientWithResponses) PostRequestsIDWithdrawWithBodyWithResponse(ctx con
 	return ParsePostRequestsIDWithdrawResponse(rsp)
 }
 
-// PostRequestsIDWithdrawWithResponse Give it up
+// PostRequestsIDWithdrawWithResponse Withdraw a change request
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45244,7 +45806,7 @@ func (c *ClientWithResponses) PostRequestsIDWithdrawWithResponse(ctx context.Con
 	return ParsePostRequestsIDWithdrawResponse(rsp)
 }
 
-// GetRulesWithResponse Every Rule
+// GetRulesWithResponse List rules
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45257,7 +45819,7 @@ func (c *ClientWithResponses) GetRulesWithResponse(ctx context.Context, params *
 	return ParseGetRulesResponse(rsp)
 }
 
-// DeleteRulesNameWithResponse Delete a Rule
+// DeleteRulesNameWithResponse Delete one Rule
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45270,7 +45832,7 @@ func (c *ClientWithResponses) DeleteRulesNameWithResponse(ctx context.Context, n
 	return ParseDeleteRulesNameResponse(rsp)
 }
 
-// GetRulesNameWithResponse One Rule
+// GetRulesNameWithResponse Get one Rule
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45283,7 +45845,7 @@ func (c *ClientWithResponses) GetRulesNameWithResponse(ctx context.Context, name
 	return ParseGetRulesNameResponse(rsp)
 }
 
-// GetSchemasWithResponse Every Schema
+// GetSchemasWithResponse List schemas
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45296,7 +45858,7 @@ func (c *ClientWithResponses) GetSchemasWithResponse(ctx context.Context, params
 	return ParseGetSchemasResponse(rsp)
 }
 
-// DeleteSchemasNameWithResponse Delete a Schema
+// DeleteSchemasNameWithResponse Delete one Schema
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45309,7 +45871,7 @@ func (c *ClientWithResponses) DeleteSchemasNameWithResponse(ctx context.Context,
 	return ParseDeleteSchemasNameResponse(rsp)
 }
 
-// GetSchemasNameWithResponse One Schema
+// GetSchemasNameWithResponse Get one Schema
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45322,7 +45884,7 @@ func (c *ClientWithResponses) GetSchemasNameWithResponse(ctx context.Context, na
 	return ParseGetSchemasNameResponse(rsp)
 }
 
-// GetSealWithResponse The keys that seal values
+// GetSealWithResponse List the keys for sealed values
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45335,7 +45897,7 @@ func (c *ClientWithResponses) GetSealWithResponse(ctx context.Context, params *G
 	return ParseGetSealResponse(rsp)
 }
 
-// PostSealKeysWithResponse A new key, which seals values from then on
+// PostSealKeysWithResponse Create a key, and use it to seal new values
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45348,7 +45910,7 @@ func (c *ClientWithResponses) PostSealKeysWithResponse(ctx context.Context, para
 	return ParsePostSealKeysResponse(rsp)
 }
 
-// DeleteSealKeysIDWithResponse Take a key away that no value in use needs: what it sealed in the history is lost
+// DeleteSealKeysIDWithResponse Delete a key that no value in use needs. Historical values that it sealed become unreadable
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45361,7 +45923,7 @@ func (c *ClientWithResponses) DeleteSealKeysIDWithResponse(ctx context.Context, 
 	return ParseDeleteSealKeysIDResponse(rsp)
 }
 
-// PostSealRenewalWithResponse Seal with the newest key what older ones sealed, and what its schema wants sealed
+// PostSealRenewalWithResponse Re-encrypt sealed values with the newest key, and seal the values that their schemas require
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45374,7 +45936,7 @@ func (c *ClientWithResponses) PostSealRenewalWithResponse(ctx context.Context, p
 	return ParsePostSealRenewalResponse(rsp)
 }
 
-// GetSearchWithResponse Find names, keys, values, people and jobs; values that are sealed or look secret are not searched
+// GetSearchWithResponse Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45400,7 +45962,7 @@ func (c *ClientWithResponses) DeleteSessionWithResponse(ctx context.Context, par
 	return ParseDeleteSessionResponse(rsp)
 }
 
-// GetSessionWithResponse Who is signed in
+// GetSessionWithResponse Get the current session
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45413,7 +45975,7 @@ func (c *ClientWithResponses) GetSessionWithResponse(ctx context.Context, params
 	return ParseGetSessionResponse(rsp)
 }
 
-// PostSessionWithBodyWithResponse Sign a browser in: sets a cookie
+// PostSessionWithBodyWithResponse Sign in a browser and set a session cookie
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45426,7 +45988,7 @@ func (c *ClientWithResponses) PostSessionWithBodyWithResponse(ctx context.Contex
 	return ParsePostSessionResponse(rsp)
 }
 
-// PostSessionWithResponse Sign a browser in: sets a cookie
+// PostSessionWithResponse Sign in a browser and set a session cookie
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45439,7 +46001,7 @@ func (c *ClientWithResponses) PostSessionWithResponse(ctx context.Context, param
 	return ParsePostSessionResponse(rsp)
 }
 
-// PostSessionCodesWithResponse A code that signs one browser in for who asks, once, within ten minutes
+// PostSessionCodesWithResponse Create a single-use browser sign-in code for the caller, valid for 10 minutes
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45452,7 +46014,7 @@ func (c *ClientWithResponses) PostSessionCodesWithResponse(ctx context.Context, 
 	return ParsePostSessionCodesResponse(rsp)
 }
 
-// PostSessionContinueWithBodyWithResponse Go on with a session that was begun at another central: sets the same cookie here
+// PostSessionContinueWithBodyWithResponse Redeem a failover ticket and set the same session cookie on this central
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45465,7 +46027,7 @@ func (c *ClientWithResponses) PostSessionContinueWithBodyWithResponse(ctx contex
 	return ParsePostSessionContinueResponse(rsp)
 }
 
-// PostSessionContinueWithResponse Go on with a session that was begun at another central: sets the same cookie here
+// PostSessionContinueWithResponse Redeem a failover ticket and set the same session cookie on this central
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45478,7 +46040,7 @@ func (c *ClientWithResponses) PostSessionContinueWithResponse(ctx context.Contex
 	return ParsePostSessionContinueResponse(rsp)
 }
 
-// PostSessionTicketsWithResponse What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is
+// PostSessionTicketsWithResponse Create a failover ticket that continues this session on another central, and list those centrals
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45491,7 +46053,7 @@ func (c *ClientWithResponses) PostSessionTicketsWithResponse(ctx context.Context
 	return ParsePostSessionTicketsResponse(rsp)
 }
 
-// GetSignInWithResponse Where people can sign in besides here
+// GetSignInWithResponse Get the SSO identity provider, if one is configured
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45504,7 +46066,7 @@ func (c *ClientWithResponses) GetSignInWithResponse(ctx context.Context, params 
 	return ParseGetSignInResponse(rsp)
 }
 
-// PostSignInWithBodyWithResponse The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+// PostSignInWithBodyWithResponse Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45517,7 +46079,7 @@ func (c *ClientWithResponses) PostSignInWithBodyWithResponse(ctx context.Context
 	return ParsePostSignInResponse(rsp)
 }
 
-// PostSignInWithResponse The address at which a browser signs in; what it comes back with is for POST /api/v1/session
+// PostSignInWithResponse Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45530,7 +46092,7 @@ func (c *ClientWithResponses) PostSignInWithResponse(ctx context.Context, params
 	return ParsePostSignInResponse(rsp)
 }
 
-// GetSourcesWithResponse Sources, and what was last read from them; for callers who may see all of it
+// GetSourcesWithResponse List sources with their sync status. Includes only sources whose resources the caller can all view
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45543,7 +46105,7 @@ func (c *ClientWithResponses) GetSourcesWithResponse(ctx context.Context, params
 	return ParseGetSourcesResponse(rsp)
 }
 
-// DeleteSourcesNameWithResponse Stop following a source; its documents stay, and can be edited by hand
+// DeleteSourcesNameWithResponse Delete a source. Its resources remain and can be edited manually
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45556,7 +46118,7 @@ func (c *ClientWithResponses) DeleteSourcesNameWithResponse(ctx context.Context,
 	return ParseDeleteSourcesNameResponse(rsp)
 }
 
-// GetSourcesNameWithResponse One source
+// GetSourcesNameWithResponse Get a source
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45569,7 +46131,7 @@ func (c *ClientWithResponses) GetSourcesNameWithResponse(ctx context.Context, na
 	return ParseGetSourcesNameResponse(rsp)
 }
 
-// PostSourcesNameSyncWithResponse Look at a source now, and wait; `source.status.state` says whether all was taken
+// PostSourcesNameSyncWithResponse Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45582,7 +46144,7 @@ func (c *ClientWithResponses) PostSourcesNameSyncWithResponse(ctx context.Contex
 	return ParsePostSourcesNameSyncResponse(rsp)
 }
 
-// GetTeamsWithResponse Every Team
+// GetTeamsWithResponse List teams
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45595,7 +46157,7 @@ func (c *ClientWithResponses) GetTeamsWithResponse(ctx context.Context, params *
 	return ParseGetTeamsResponse(rsp)
 }
 
-// DeleteTeamsNameWithResponse Delete a Team
+// DeleteTeamsNameWithResponse Delete one Team
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45608,7 +46170,7 @@ func (c *ClientWithResponses) DeleteTeamsNameWithResponse(ctx context.Context, n
 	return ParseDeleteTeamsNameResponse(rsp)
 }
 
-// GetTeamsNameWithResponse One Team
+// GetTeamsNameWithResponse Get one Team
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45621,7 +46183,7 @@ func (c *ClientWithResponses) GetTeamsNameWithResponse(ctx context.Context, name
 	return ParseGetTeamsNameResponse(rsp)
 }
 
-// GetTeamsNameQuotasWithResponse The quotas of the namespaces where a team may order, and of those above them
+// GetTeamsNameQuotasWithResponse List the quotas of the Namespaces where a team may deploy, and of their parents
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45634,7 +46196,7 @@ func (c *ClientWithResponses) GetTeamsNameQuotasWithResponse(ctx context.Context
 	return ParseGetTeamsNameQuotasResponse(rsp)
 }
 
-// PostTeamsNameValidateWithBodyWithResponse All that would refuse these orders of a member of this team; nothing is changed
+// PostTeamsNameValidateWithBodyWithResponse Validate deployments as a member of this team, without changing anything
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45647,7 +46209,7 @@ func (c *ClientWithResponses) PostTeamsNameValidateWithBodyWithResponse(ctx cont
 	return ParsePostTeamsNameValidateResponse(rsp)
 }
 
-// PostTeamsNameValidateWithResponse All that would refuse these orders of a member of this team; nothing is changed
+// PostTeamsNameValidateWithResponse Validate deployments as a member of this team, without changing anything
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45660,7 +46222,7 @@ func (c *ClientWithResponses) PostTeamsNameValidateWithResponse(ctx context.Cont
 	return ParsePostTeamsNameValidateResponse(rsp)
 }
 
-// PostThawWithResponse End a freeze
+// PostThawWithResponse Thaw the cluster
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45673,7 +46235,7 @@ func (c *ClientWithResponses) PostThawWithResponse(ctx context.Context, params *
 	return ParsePostThawResponse(rsp)
 }
 
-// GetTokensWithResponse Tokens
+// GetTokensWithResponse List join tokens
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45686,7 +46248,7 @@ func (c *ClientWithResponses) GetTokensWithResponse(ctx context.Context, params 
 	return ParseGetTokensResponse(rsp)
 }
 
-// PostTokensWithBodyWithResponse Create a token that binds labels, adds a group, or both; its secret is in this answer only
+// PostTokensWithBodyWithResponse Create a join token for labels, a group, or both. The secret is returned only once
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45699,7 +46261,7 @@ func (c *ClientWithResponses) PostTokensWithBodyWithResponse(ctx context.Context
 	return ParsePostTokensResponse(rsp)
 }
 
-// PostTokensWithResponse Create a token that binds labels, adds a group, or both; its secret is in this answer only
+// PostTokensWithResponse Create a join token for labels, a group, or both. The secret is returned only once
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45712,7 +46274,7 @@ func (c *ClientWithResponses) PostTokensWithResponse(ctx context.Context, params
 	return ParsePostTokensResponse(rsp)
 }
 
-// DeleteTokensIDWithResponse Revoke a token
+// DeleteTokensIDWithResponse Revoke a join token
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45725,7 +46287,7 @@ func (c *ClientWithResponses) DeleteTokensIDWithResponse(ctx context.Context, id
 	return ParseDeleteTokensIDResponse(rsp)
 }
 
-// PostValidateDependenciesWithBodyWithResponse All that would refuse these orders; nothing is changed
+// PostValidateDependenciesWithBodyWithResponse Validate deployments without changing anything
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45738,7 +46300,7 @@ func (c *ClientWithResponses) PostValidateDependenciesWithBodyWithResponse(ctx c
 	return ParsePostValidateDependenciesResponse(rsp)
 }
 
-// PostValidateDependenciesWithResponse All that would refuse these orders; nothing is changed
+// PostValidateDependenciesWithResponse Validate deployments without changing anything
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -45751,7 +46313,7 @@ func (c *ClientWithResponses) PostValidateDependenciesWithResponse(ctx context.C
 	return ParsePostValidateDependenciesResponse(rsp)
 }
 
-// GetWhoamiWithResponse Who this key speaks for, and what keeps them from something
+// GetWhoamiWithResponse Get the caller's identity and permissions
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45764,7 +46326,7 @@ func (c *ClientWithResponses) GetWhoamiWithResponse(ctx context.Context, params 
 	return ParseGetWhoamiResponse(rsp)
 }
 
-// GetDocsReferenceErrorsPageWithResponse What an error code means and what to do
+// GetDocsReferenceErrorsPageWithResponse Get the documentation of an error code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45777,7 +46339,7 @@ func (c *ClientWithResponses) GetDocsReferenceErrorsPageWithResponse(ctx context
 	return ParseGetDocsReferenceErrorsPageResponse(rsp)
 }
 
-// GetHealthWithResponse Whether the process lives
+// GetHealthWithResponse Check liveness
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45790,7 +46352,7 @@ func (c *ClientWithResponses) GetHealthWithResponse(ctx context.Context, params 
 	return ParseGetHealthResponse(rsp)
 }
 
-// GetHealthReadyWithResponse Whether this central can serve, with a line for each check
+// GetHealthReadyWithResponse Check readiness, with the result of each check
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -45803,7 +46365,7 @@ func (c *ClientWithResponses) GetHealthReadyWithResponse(ctx context.Context, pa
 	return ParseGetHealthReadyResponse(rsp)
 }
 
-// GetMetricsWithResponse Metrics in the Prometheus text format
+// GetMetricsWithResponse Get metrics in the Prometheus text format
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -51815,6 +52377,69 @@ func ParseGetGroupsNameRevisionsRevisionCourseResponse(rsp *http.Response) (*Get
 		response.Headers200 = &headers
 	case true:
 		var headers GetGroupsNameRevisionsRevisionCourseResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetGroupsNameRevisionsRevisionTimelineResponse parses an HTTP response from a GetGroupsNameRevisionsRevisionTimelineWithResponse call
+func ParseGetGroupsNameRevisionsRevisionTimelineResponse(rsp *http.Response) (*GetGroupsNameRevisionsRevisionTimelineResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetGroupsNameRevisionsRevisionTimelineResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GetGroupsNameRevisionsRevisionTimelineAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetGroupsNameRevisionsRevisionTimelineResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetGroupsNameRevisionsRevisionTimelineResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -61,7 +61,7 @@ function Revision({ one: { revision, at, by, job } }: { readonly one: RevisionVi
   )
 }
 
-/** What is declared and does not run here: it was taken back and stays so until somebody acts, or its job is not over. */
+/** Declared versions that the group does not run: they were rolled back, or their job is still running. */
 export function Held({ held }: Pick<GroupView, 'held'>) {
   return (
     <>
