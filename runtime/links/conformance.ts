@@ -215,7 +215,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.true(isKonorError(error, 'KONOR_LINK_WRONG_PEER'), String(error))
   })
 
-  each('nobody at an address is unreachable', async (t, world) => {
+  each('an address without a listener is unreachable', async (t, world) => {
     const server = await world.listen({ onLink: () => assertNever(t) })
     await server.close()
     await t.throwsAsync(world.dial(new Inbox(), server), { code: 'KONOR_LINK_UNREACHABLE' })

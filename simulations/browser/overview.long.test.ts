@@ -35,7 +35,7 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
     ['rollout-waits', 'went-back'],
   )
   await person.sees('2 items need attention')
-  await needs.getByText(/n2: .*n2-a was told to reject/).waitFor()
+  await needs.getByText(/n2: .*n2-a is configured to reject/).waitFor()
   await needs.getByRole('link', { name: 'n2', exact: true }).waitFor()
   await needs.getByText('limit added: 250').waitFor()
   for (const colorScheme of ['dark', 'light'] as const) {
