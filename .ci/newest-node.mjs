@@ -48,7 +48,7 @@ async function playDemo(env) {
   for (const stream of [demo.stdout, demo.stderr]) stream.on('data', data => (said += data))
   const exited = once(demo, 'exit')
   const isTold = await until(
-    () => said.includes('It goes on running') || demo.exitCode !== null,
+    () => said.includes('The demo goes on running') || demo.exitCode !== null,
     DEMO_LIMIT_MS,
   )
   demo.kill('SIGKILL')

@@ -58,7 +58,7 @@ declare(
       body: { value: 2 },
     })
     await pollUntil('the rollout waits for it by name', async () =>
-      /n3 on n3 is gone/.test((await control.group(GROUP)).rollout?.waitsFor ?? ''),
+      /n3 on n3 has been down since/.test((await control.group(GROUP)).rollout?.waitsFor ?? ''),
     )
     programs.set('n3', await start('n3'))
     t.is((await control.settled(job ?? '')).state, 'succeeded')

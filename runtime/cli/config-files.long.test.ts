@@ -85,7 +85,7 @@ test('what looks like a secret is named, never shown, and sealed when somebody s
   t.regex((await run('import', '/shop', '.env', '--dry-run', '-o', 'json')).out, /"secret": true/)
   t.regex(
     (await run('import', '/open', '.env')).err,
-    /nothing seals DB_PASSWORD, NOTE, PIN_PASSWORD of \/open/,
+    /DB_PASSWORD, NOTE, PIN_PASSWORD in \/open look like secrets but are not sealed/,
   )
   t.regex((await run('import', '/shop', '.env', '--seal')).err, /^sealing DB_PASSWORD, NOTE, PIN_PASSWORD\n/)
   t.regex(

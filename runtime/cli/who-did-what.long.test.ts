@@ -46,7 +46,7 @@ test('keys of people: what each may do, and what the history and the audit tell 
   t.is((await as(ana.out, 'get', 'groups')).code, 5)
   t.regex(
     (await konor(['key', 'ls'])).out,
-    /\nadmin +active +everything[^]*\nana +revoked [^]*\nboard +active +read /,
+    /\nadmin +active +read-write [^]*\nana +revoked [^]*\nboard +active +read-only /,
   )
   t.is((await konor(['key', 'revoke', 'admin'])).code, 4)
   t.is((await konor(['key', 'create', 'admin'])).code, 4)

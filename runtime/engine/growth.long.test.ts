@@ -9,8 +9,7 @@ test('the group past the bound is refused, and a set that is past it already sta
   const engine = await startFleet(SET_GROUPS_MAX)
   await t.throwsAsync(engine.apply(groupText('last')), {
     code: 'KONOR_PLAN_TOO_WIDE',
-    message:
-      /^with group last, a change of \/shared would concern 10001 groups, and at most 10000 are possible/,
+    message: /^with group last, a change of \/shared would concern 10001 groups, and the limit is 10000:/,
   })
   // As a program of before took them: past the place where the bound is asked.
   const groups = groupNames(2_000).map(name => ({

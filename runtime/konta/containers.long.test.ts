@@ -60,7 +60,7 @@ testWithDocker('what does not become healthy goes back, once, and waits until it
   t.is(served(bad), 'ok')
   t.is(served(broken), 'ok')
   t.is((await status(bad)).state, 'failed')
-  t.regex((await status(bad)).reason, /main is unhealthy; [0-9a-f]{12} runs again/)
+  t.regex((await status(bad)).reason, /main is unhealthy; rolled back to [0-9a-f]{12}/)
   t.is((await konta('run')).code, FAILED)
   t.is(hooked('failure').length, 1)
 
@@ -213,7 +213,7 @@ testWithDocker('drift is put right, or only told', async t => {
   docker('rm', '-f', `${name}-main-1`)
   t.is((await konta('run')).code, FINE)
   t.is(containers(name), db)
-  t.like(await status(name), { state: 'drifted', reason: 'main is not there' })
+  t.like(await status(name), { state: 'drifted', reason: 'main is missing' })
   write(name, { files: { 'compose.yaml': JSON.stringify({ services: { main: service } }) } })
   commit()
   t.is((await konta('run')).code, FINE)

@@ -176,7 +176,7 @@ testWithDocker('an application stays while the one that takes its place does not
   commit()
   for (let time = 0; time < 2; time++) t.is((await konta('run')).code, FAILED)
   t.is(containers(web), before)
-  t.regex((await status(web)).reason, new RegExp(`stays until ${site} runs`))
+  t.regex((await status(web)).reason, new RegExp(`is kept until the new application ${site} runs`))
   docker('tag', IMAGE, image)
   t.teardown(() => docker('rmi', image))
   t.is((await konta('run')).code, FINE)

@@ -110,11 +110,11 @@ testWithDocker(
     await deploy({ services: { main: CHECKED } })
     await deploy({ services: { main: { ...SERVICE, healthcheck: check('false') } } }, {}, FAILED)
     docker('rm', '-f', `${name}-main-1`)
-    t.regex((await now()).reason, /runs again; now main is not there$/)
+    t.regex((await now()).reason, /rolled back to \w+; now main is missing$/)
     await run(FAILED)
     t.is(field('main', '.State.Health.Status'), 'healthy')
     t.like(await now(), { state: 'failed' })
-    t.regex((await now()).reason, /^main is unhealthy; \w+ runs again$/)
+    t.regex((await now()).reason, /^main is unhealthy; rolled back to \w+$/)
   },
 )
 

@@ -79,7 +79,7 @@ test('a sealed value reaches processes, with central or without it, and no file 
   const partly = await ask('seal', 'renew', '--wait')
   t.is(partly.code, 8, 'its key is lost')
   t.regex(partly.err, /skipped \//)
-  t.notRegex(partly.err, /everything/)
+  t.notRegex(partly.err, /sealed values use the newest key/)
   writeFileSync(keys, kept)
   t.is((await ask('backup', 'monday.backup', '--data', 'central')).code, 0)
   t.is((await konor(['config', 'get', '/shop/password', '--reveal'])).out, `${SECRET}-2\n`)

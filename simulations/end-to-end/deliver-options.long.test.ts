@@ -40,7 +40,7 @@ withCluster(
     })
     t.like(await until('it was looked at', deployment, one => one.lookedAt !== undefined), { state: 'ready' })
     const edited = repository.edit({ [FILE]: 'mine\n' })
-    t.regex((await inState('drifted')).waitsFor ?? '', /Ana has written it/)
+    t.regex((await inState('drifted')).waitsFor ?? '', /Ana changed it/)
     t.deepEqual([repository.head(), argo.syncs.length], [edited, 1])
     await remove()
     await isGone()
@@ -59,8 +59,14 @@ withCluster('the Application is where the offer says, stays there, and is delete
   await apply('Offer', { name: 'web' }, offerOf(argocd))
   t.like(await ended(await order('small')), { state: 'succeeded' })
   t.like(await upgrade(3, { project: 'other' }), { state: 'succeeded' })
-  t.regex((await upgrade(4, { namespace: 'argocd' })).reason ?? '', /cannot become "argocd": delete it first/)
-  t.regex((await upgrade(5, { destination: 'https://other.example' })).reason ?? '', /destination is "prod"/)
+  t.regex(
+    (await upgrade(4, { namespace: 'argocd' })).reason ?? '',
+    /cannot change the Argo CD namespace from "shop-argo" to "argocd": delete the deployment first/,
+  )
+  t.regex(
+    (await upgrade(5, { destination: 'https://other.example' })).reason ?? '',
+    /cannot change the destination from "prod"/,
+  )
   const spec = { project: 'other', destination: { name: 'prod', namespace: HOME } }
   t.like(await argo.applications(), [{ metadata: { namespace: 'shop-argo' }, spec }, undefined])
   await remove()

@@ -68,7 +68,9 @@ withCluster(
     const { out } = await platform.konor(['describe', 'deployment', DB])
     t.regex(
       out,
-      new RegExp(`commit: ${commit}\\n +Argo CD: argocd/${NAME} was Synced at \\w+ and Healthy, seen \\d`),
+      new RegExp(
+        `commit: ${commit}\\n +Argo CD: argocd/${NAME} was Synced at \\w+ and Healthy, last seen \\d`,
+      ),
     )
 
     await order('small')
@@ -153,7 +155,7 @@ withCluster(
     t.deepEqual(repository.authors(), ['Ana', 'Konorkestra'])
 
     const edited = repository.edit({ [FILE]: 'mine\n' })
-    t.regex(await drift(), /Ana has written it/)
+    t.regex(await drift(), /Ana changed it/)
     await order('large')
     t.regex(
       (await inState('conflict')).waitsFor ?? '',

@@ -17,5 +17,5 @@ test('a rule that is declared while a plan waits at the gate holds against its p
   t.regex((await ended(job)).reason ?? '', /denied by rule \/rules\/keep: Nothing is replaced here/)
   t.deepEqual((await inState('failed')).outputs, outputs)
   const { deployments } = (await diff({ size: 'large' })) as unknown as { deployments: EnginePlanView[] }
-  t.deepEqual(deployments[0]?.denied, ['rule /rules/keep denies it: Nothing is replaced here.'])
+  t.deepEqual(deployments[0]?.denied, ['denied by rule /rules/keep: Nothing is replaced here.'])
 })

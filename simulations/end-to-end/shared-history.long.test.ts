@@ -62,7 +62,7 @@ async function copyThereAndBack(
     copy,
   ])
   const verified = await konor(t, 'journal', 'verify', '--data', copy)
-  t.regex(verified.text, new RegExp(`journal whole\\n.*anchored after ${anchorSeq}\\)`))
+  t.regex(verified.text, new RegExp(`journal intact\\n.*anchored after ${anchorSeq}\\)`))
   t.log(verified.text)
 
   const service = await openJetStream(natsAddressOf(nextUrl, { name: undefined }), 'test', silentLogger)

@@ -59,7 +59,7 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   t.log(told)
   t.regex(
     told,
-    /undone: wave 2 exceeded the failure budget[^]*went-back +rolled back: version 3 failed in job/,
+    /rolled-back: wave 2 exceeded the failure budget[^]*rolled-back +rolled back: version 3 failed in job/,
   )
   const tried = effectsOf(3).map(effect => effect.replace('3', '2'))
   t.is(tried.length, 2)

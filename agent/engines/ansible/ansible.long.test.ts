@@ -80,7 +80,7 @@ withAnsible('a plan shows the diff of a file, and nothing of a task with no_log'
 - { name: last, shell: "echo ${PASSWORD} >&2; exit 1", no_log: true }`,
   )
   t.regex((await plan()).log.join('\n'), /\+port 5432/)
-  t.regex(failureOf(await apply()), /^apply\.yml:\d+: here: last: the task has no_log/)
+  t.regex(failureOf(await apply()), /^apply\.yml:\d+: here: last: output hidden because the task has no_log/)
   t.is(readFileSync(join(world.folder, 'closed'), 'utf8'), PASSWORD)
   t.false(JSON.stringify(reports).includes(PASSWORD))
 })

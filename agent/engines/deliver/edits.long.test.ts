@@ -12,7 +12,7 @@ test('an edit is drift for the same order, a conflict for another, and a loss fo
   await apply()
   await plan('large')
   const edited = edit({ [FILE]: 'mine' })
-  const conflict = `${FILE}: conflict: Ana has written it in commit ${edited.slice(0, 12)}`
+  const conflict = `${FILE}: conflict: Ana changed it in commit ${edited.slice(0, 12)}`
   t.is(errorOf(await apply()), conflict, 'also one that came after the plan')
   t.is(errorOf(await plan('large')), conflict)
   t.like(await plan('large', {}, true), { result: { counts: { replace: 1 } } })

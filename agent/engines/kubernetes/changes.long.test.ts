@@ -88,7 +88,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const run = async (end: 'Complete' | 'Failed'): Promise<string> => {
       t.regex(await said(plan({}, order)), /add Job\/migrate/)
       const applying = said(apply())
-      await logged(/waits for Job\/migrate/)
+      await logged(/waiting for Job\/migrate/)
       await finishJob(api, path, end)
       await applying
       await api.call('DELETE', `${path}?propagationPolicy=Background`)
@@ -134,7 +134,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
       'replace StatefulSet/web, change PersistentVolumeClaim/data-web-0',
     )
     const applying = observing(path, said(apply()))
-    await logged(/waits for PersistentVolumeClaim\/data-web-0: its volume has 8Gi of the requested 20Gi/)
+    await logged(/waiting for PersistentVolumeClaim\/data-web-0: its volume has 8Gi of the requested 20Gi/)
     await api.call('PATCH', `${claim}/status`, { status: { capacity: { storage: '20Gi' } } })
     t.is(await applying, 'done')
     t.truthy(await api.call('GET', `${world.core}/configmaps/dependent`), 'its dependents stay')

@@ -82,7 +82,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     t.regex(await said(apply()), /Database\/.*timed out after 1 s/)
     await plan()
     const again = said(apply())
-    await logged(/waits for Database.*Ready is False/)
+    await logged(/waiting for Database.*Ready is False/)
     world.unset('hold')
     t.is(await again, 'done')
     world.set('hold')
@@ -159,7 +159,7 @@ withCluster(
     const kill = async (): Promise<void> => {
       await plan({}, having([job('stuck')]))
       const applying = apply()
-      await logged(/waits for Job\/stuck: it has not completed/)
+      await logged(/waiting for Job\/stuck: it has not completed/)
       killHelm(world.namespace)
       t.deepEqual((await applying).result, { is: 'cut-off', unknown: [] })
     }
@@ -223,7 +223,7 @@ withCluster(
       await said(apply()),
       /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: timed out after/,
     )
-    await logged(/waits for Part\/disk/)
+    await logged(/waiting for Part\/disk/)
     t.regex(await said(plan({}, having([map('a')]))), /expected one composite resource/)
   },
 )

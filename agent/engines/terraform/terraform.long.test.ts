@@ -52,7 +52,7 @@ output "nothing" { value = null }`
     const planned = await plan(code, { values: { a: 1, b: 2, c: 3 } })
     t.like(planned.result, { counts: { destroy: 0 }, outputNames: ['files'] })
     for (const expected of [
-      /^forget \(needs approval\): terraform_data\.old leaves the state/m,
+      /^forget \(needs approval\): terraform_data\.old is removed from the state/m,
       /^move: terraform_data\.db moves to terraform_data\.main/m,
       /^warning: .*Too small/m,
       /^warning: The module has no variable c,/m,

@@ -43,7 +43,7 @@ const canBuild = process.platform === 'linux' && findProgram('strip') !== undefi
     )
     t.regex(await told(single, 'agent', 'install', '--help'), /--dry-run/)
     await t.throwsAsync(told(single, 'agent', '--data', 'n2', '--engine', 'helm'), {
-      message: /not included in the single-file binary/,
+      message: /the single-file binary does not include this engine/,
     })
   },
 )

@@ -117,6 +117,6 @@ testInFull(
     t.is((await konor.exited).code, 130)
     const { state, runs } = (await newest()) ?? {}
     t.is(state, 'cancelled')
-    t.regex(konor.stdout, new RegExp(`^stopped after ${runs} of 1000$[^]*^OF ${runs} RUNS`, 'm'))
+    t.regex(konor.stdout, new RegExp(`^stopped after ${runs} of 1000 runs$[^]*^OF ${runs} RUNS`, 'm'))
   },
 )

@@ -107,7 +107,7 @@ testInFull(
       green.out,
       /rejected by +worst [0-9]+ of 40 nodes of payments-prod, mean .*, in runs that committed/,
     )
-    t.regex(green.out, /committed after .*; but [0-9]+ of 40 nodes of payments-prod rejected it/)
+    t.regex(green.out, /committed after .*, but [0-9]+ of 40 nodes of payments-prod rejected it/)
     const red = await runKonor(home, [...gate, '--max-rejected', '5%', '-o', 'json'])
     t.is(red.code, 1, red.err)
     const { ends, rejected, limits } = JSON.parse(red.out) as RehearsalReport
