@@ -174,7 +174,7 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: true,
     title: 'The cluster is frozen',
-    help: 'New rollouts cannot start until you run `konor thaw`. Rollbacks are still allowed.',
+    help: 'Rollouts cannot start or advance until you run `konor thaw`. Rollbacks are still allowed.',
   },
   KONOR_ENGINE_PLAINTEXT: {
     status: 500,

@@ -1,6 +1,7 @@
 import type { VersionEntry } from '../../../actors/configset/chart.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
+import { OptionalReads } from './optional-reads.ts'
 
 /** Larger ConfigSets are not compared: one page of jobs can ask for hundreds of comparisons. */
 export const KEYS_COMPARED_MAX = 1_000
@@ -13,17 +14,19 @@ export interface KeyChanges {
 /** Finds the keys that a version changed. It reads only the blobs of key → version, which hold no values. */
 export class ChangedKeys {
   readonly #blobs: Pick<DecodedBlobs, 'get'>
+  readonly #reads: OptionalReads<KeyChanges>
   readonly #known = new WeakMap<VersionEntry, KeyChanges>()
 
-  constructor(blobs: Pick<DecodedBlobs, 'get'>) {
+  constructor(blobs: Pick<DecodedBlobs, 'get'>, clock: Clock) {
+    this.#reads = new OptionalReads(clock)
     this.#blobs = blobs
   }
 
-  /** Undefined when a version is too large, or when the journal no longer has its blob. */
+  /** Undefined when a version is too large, or when the journal cannot provide its blob. */
   async between(before: VersionEntry, after: VersionEntry): Promise<KeyChanges | undefined> {
     const known = this.#known.get(after)
     if (known !== undefined || Math.max(before.keys, after.keys) > KEYS_COMPARED_MAX) return known
-    try {
+    return this.#reads.attempt(`${before.versions} ${after.versions} ${after.version}`, async () => {
       const [old, fresh] = await Promise.all([
         this.#blobs.get(before.versions),
         this.#blobs.get(after.versions),
@@ -33,9 +36,6 @@ export class ChangedKeys {
       const changes = { set: set.sort(), removed: removed.sort() }
       this.#known.set(after, changes)
       return changes
-    } catch (thrown) {
-      if (isKonorError(thrown, 'KONOR_JOURNAL_CORRUPT')) return undefined
-      throw thrown
-    }
+    })
   }
 }

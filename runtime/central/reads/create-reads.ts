@@ -63,7 +63,7 @@ export function createReads(options: ReadsOptions): ControlReads {
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const kinds = options.kinds ?? KINDS
   const wallMs = (): number => clock.wallMs()
-  const shared = { blobs, summaries: new JobSummaries(journal, blobs), kinds, evaluator }
+  const shared = { blobs, summaries: new JobSummaries(journal, blobs, clock), kinds, evaluator }
   const present = createStateReads({ ...shared, standing: leader, now, wallMs, version })
   const past = new PastStates(journal, clock, options.kernel)
   const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })

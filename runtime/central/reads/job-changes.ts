@@ -38,7 +38,7 @@ export interface JobAudit {
 export interface JobSources {
   readonly view: StateView
   readonly keys: ChangedKeys
-  /** Undefined when the journal no longer has the record. */
+  /** Undefined when the journal cannot provide the record. */
   audit(job: JobContext): Promise<JobAudit | undefined>
 }
 

@@ -7,10 +7,12 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { Output } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { decodeOutputs } from '../../kernel/record-codec.ts'
+import type { Clock } from '../../ports/clock.ts'
 import { ChangedKeys } from './changed-keys.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { changesOfJob, type JobAudit } from './job-changes.ts'
+import { OptionalReads } from './optional-reads.ts'
 
 /** Changes that a summary names. It counts the others. */
 const CHANGES_NAMED_MAX = 3
@@ -25,16 +27,18 @@ interface AuditDetail {
 
 /**
  * Describes in one line what a job changed. Most summaries need only the state. Some also need two blobs or one journal
- * record, and those results are cached.
+ * record, and those results are cached. While the journal is unavailable, such a summary has less detail.
  */
 export class JobSummaries {
   readonly #journal: Pick<Journal, 'read'>
   readonly #keys: ChangedKeys
+  readonly #reads: OptionalReads<JobAudit>
   readonly #audits = new Map<string, JobAudit | undefined>()
 
-  constructor(journal: Pick<Journal, 'read'>, blobs: DecodedBlobs) {
+  constructor(journal: Pick<Journal, 'read'>, blobs: DecodedBlobs, clock: Clock) {
     this.#journal = journal
-    this.#keys = new ChangedKeys(blobs)
+    this.#keys = new ChangedKeys(blobs, clock)
+    this.#reads = new OptionalReads(clock)
   }
 
   /** A change at an address that `keep` rejects is neither named nor counted. */
@@ -52,10 +56,12 @@ export class JobSummaries {
 
   async #auditOf(job: JobContext): Promise<JobAudit | undefined> {
     if (this.#audits.has(job.id)) return this.#audits.get(job.id)
-    const audit = await readJobAudit(this.#journal, job)
-    if (this.#audits.size >= JOBS_KEPT_MAX) this.#audits.delete(this.#audits.keys().next().value ?? '')
-    this.#audits.set(job.id, audit)
-    return audit
+    return this.#reads.attempt(job.id, async () => {
+      const audit = await readJobAudit(this.#journal, job)
+      if (this.#audits.size >= JOBS_KEPT_MAX) this.#audits.delete(this.#audits.keys().next().value ?? '')
+      this.#audits.set(job.id, audit)
+      return audit
+    })
   }
 }
 

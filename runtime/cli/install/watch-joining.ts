@@ -44,7 +44,9 @@ export function joiningOf(log: string, hasEnded: boolean): Joining {
   const lines = log.split('\n').filter(line => line !== '')
   const records = lines.map(recordOf)
   const refusal = records.findLast(
-    ({ msg, about }) => msg === 'central rejected this agent' && about !== undefined,
+    // A service that still runs an agent before 0.3.0 logs the second message.
+    ({ msg, about }) =>
+      (msg === 'central rejected this agent' || msg === 'central refused') && about !== undefined,
   )
   const isRedeemed = records.some(({ tokenId }) => tokenId !== undefined && tokenId === refusal?.about)
   if (refusal !== undefined && !isRedeemed)

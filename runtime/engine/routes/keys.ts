@@ -60,7 +60,7 @@ export const rotateFirstKeyRoute: Route = (view, input, _, position) => {
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
   if (!isIt) {
-    const message = `only the root key can be rotated, and ${input.by} is not the root key: revoke it and create a new key`
+    const message = `only the root key can be rotated, and ${input.by} is not the root key: to replace another API key, revoke it and create a new one`
     return refuse('KONOR_ENGINE_DENIED', message, { name }, audit)
   }
   const reply = { name, serial }
