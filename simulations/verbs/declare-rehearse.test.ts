@@ -15,7 +15,7 @@ metadata: { name: web }
 spec: { sets: [/web], policy: eventual }
 `
 
-test('--inject also works under its deprecated name --strike, which help hides', async t => {
+test('--inject also works under its deprecated name --strike', async t => {
   const home = tempDir(t)
   const file = join(home, 'change.yaml')
   writeFileSync(file, CHANGE)
@@ -31,5 +31,5 @@ test('--inject also works under its deprecated name --strike, which help hides',
   t.true(current.out.includes(`faults=none inject=${lost} inject=${restart} `), current.out)
   t.is(deprecated.out, current.out)
   t.regex(help.out, /--inject/)
-  t.notRegex(help.out, /--strike/)
+  t.regex(help.out, /--strike <fault> +deprecated/)
 })

@@ -29,9 +29,7 @@ export function declareRehearse(program: Command): void {
       'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition or central-crash. Omit =NODE for central-crash',
       collect,
     )
-    .addOption(
-      program.createOption('--strike <fault>', 'deprecated name of --inject').argParser(collect).hideHelp(),
-    )
+    .option('--strike <fault>', 'deprecated: use --inject', collect)
     .option('--reject <share>', 'probability that a process rejects the change, such as 1%')
     .option('--slow <p99=duration>', 'acknowledgement latency of processes (default p99=500ms)')
     .option('--jobs <n>', 'offline: number of threads (default one per CPU)')

@@ -3,13 +3,9 @@ interface MetricSpec {
   readonly labels: readonly string[]
 }
 
-/** A metric under its old name. It is still exported, and the reference leaves it out. */
-function renamedTo(name: string): {
-  readonly help: string
-  readonly labels: []
-  readonly isDeprecated: true
-} {
-  return { help: `Deprecated. Use ${name}.`, labels: [], isDeprecated: true }
+/** A metric under its old name. It is still exported, so existing dashboards keep working. */
+function renamedTo(name: string): { readonly help: string; readonly labels: [] } {
+  return { help: `Deprecated. Use ${name}.`, labels: [] }
 }
 
 function table<const T extends Record<`konor_${string}`, MetricSpec>>(metrics: T): T {

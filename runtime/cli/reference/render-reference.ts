@@ -204,11 +204,9 @@ group and process names, but no configuration values. The agent omits a series w
 }
 
 function section(title: string, table: Readonly<Record<string, Declared>>): string {
-  const rows = Object.entries(table)
-    .filter(([, metric]) => !('isDeprecated' in metric))
-    .map(
-      ([name, { help, labels }]) =>
-        `| \`${name}\` | ${labels.map(label => `\`${label}\``).join(', ')} | ${help} |`,
-    )
+  const rows = Object.entries(table).map(
+    ([name, { help, labels }]) =>
+      `| \`${name}\` | ${labels.map(label => `\`${label}\``).join(', ')} | ${help} |`,
+  )
   return `## ${title}\n\n| metric | labels | description |\n|---|---|---|\n${rows.join('\n')}\n`
 }
