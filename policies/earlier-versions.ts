@@ -64,6 +64,14 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
 
 /** The bake ended by time, and the wave only had to be up at that moment. */
 const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
+  listening: {
+    entry: 'listen',
+    always: [
+      tooManyFailed,
+      { guard: 'offered-applied', target: 'applied' },
+      { guard: 'heard-news', target: 'listening', reenter: true },
+    ],
+  },
   baking: { after: { bake: 'passed' } },
   watching: { after: { bake: 'judging' } },
   rebaking: null,

@@ -51,6 +51,6 @@ test('an offer names somebody: a slip would reach everybody, or nobody', t => {
     { perLabel: 'zone' },
     { perLabel: 'zone', count: 0 },
   ])
-    t.regex(offer(to)[0] ?? '', /params\/to: expected a number of nodes, a share/, JSON.stringify(to))
+    t.regex(offer(to)[0] ?? '', /params\/to: expected a number of nodes, a percentage/, JSON.stringify(to))
   t.regex(offer({ nextOf: 'wavs' })[0] ?? '', /params\/to: unknown option wavs; expected one of waves$/)
 })

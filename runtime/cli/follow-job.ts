@@ -111,8 +111,21 @@ function failureOf(job: JobView, lead = ''): KonorError {
     : ` Run \`konor rollout retry ${path}\` to plan again. Deploying the same values again does not fix drift or a conflict.`
   const help = `For details, run \`konor describe deployment ${path}\` and \`konor job log ${job.id}\`.${retry}`
   const message = `${lead}job ${job.id} ${job.state === 'cancelled' ? 'was cancelled' : job.state}${reason}`
-  const advice = path === undefined ? hungProcessHelp([message, ...failed.map(outcomeText)]) : { help }
-  return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...advice })
+  const ofGroups = { ...recoveryHelp(job), ...hungProcessHelp([message, ...failed.map(outcomeText)]) }
+  return new KonorError('KONOR_CLI_JOB_FAILED', message, {
+    errors,
+    ...(path === undefined ? ofGroups : { help }),
+  })
+}
+
+/** The choices after the rollback of a job's only group. Other failures get the general help of the error code. */
+function recoveryHelp({ kind, groups }: JobView): { readonly help?: string } {
+  const [only] = groups
+  if (kind === 'rollback' || groups.length !== 1 || only?.outcome !== 'rolled-back') return {}
+  const { group } = only
+  return {
+    help: `The ConfigSet still has the rolled-back values. Correct them, or run \`konor rollout retry ${group}\` to try again, or \`konor rollout keep ${group}\` to discard them.`,
+  }
 }
 
 /** The job when it has ended, however it did; what it does meanwhile goes to standard error. */

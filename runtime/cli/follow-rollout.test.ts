@@ -98,9 +98,9 @@ test('what is held is told beside a group that looks steady', async t => {
   })
   await follow(60_000)
   t.deepEqual(notes, [
-    'version 3 of /teams/payments was rolled back; nodes run version 2',
-    'version 1 of /teams/new was rolled back; nodes run without this path',
-    'to continue, apply a new change or run: konor rollout retry payments',
+    'version 3 of /teams/payments was rolled back; nodes run version 2 (held)',
+    'version 1 of /teams/new was rolled back; nodes run without this path (held)',
+    'set a new value, or run one of: konor rollout retry payments, konor rollout keep payments',
   ])
 })
 

@@ -50,7 +50,7 @@ export async function followRollout(
     io.note(`${name}: ${group.frozen}`)
   for (const held of group.held) io.note(heldText(held))
   if (group.held.some(({ job }) => job === undefined))
-    io.note(`to continue, apply a new change or run: konor rollout retry ${name}`)
+    io.note(`set a new value, or run one of: konor rollout retry ${name}, konor rollout keep ${name}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack } = group

@@ -14,7 +14,7 @@ test('a change says what it does, and what stands in its way says how it goes on
   const manifest = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /teams/payments }\n'
   const input = `${manifest}spec: { entries: { rate-limit: 2000, region: eu } }\n`
   const again = await konor(['apply', '-f', '-'], { input })
-  t.regex(again.err, /payments: version 2 of \S+ was rolled back; nodes run version 1\n/)
+  t.regex(again.err, /payments: version 2 of \S+ was rolled back; nodes run version 1 \(held\)\n/)
   t.regex(again.err, /konor rollout retry payments\n/)
   t.is((await konor(['apply', '-f', '-', '-q'], { input })).err, '')
 

@@ -6,7 +6,7 @@ export const apiErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'The API key is missing or invalid',
-    help: "Send an API key in the `X-API-Key` or `Authorization: Bearer` header. In the CLI, use --api-key-file or KONOR_API_KEY, or sign in through SSO with `konor login`. The root key is in `admin.key` in central's data directory.",
+    help: "In the CLI, set KONOR_API_KEY_FILE to a key file, such as `admin.key` in central's data directory, or sign in with `konor login`. Over HTTP, send the key in the `X-API-Key` or `Authorization: Bearer` header.",
   },
   KONOR_API_NO_TEAM: {
     status: 403,

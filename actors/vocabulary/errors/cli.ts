@@ -6,7 +6,7 @@ export const cliErrors = errorTable({
     exit: 2,
     retryable: false,
     title: 'Invalid command usage',
-    help: 'Run `konor VERB --help` to see the arguments and examples.',
+    help: 'Add `--help` to the command to see its arguments and examples.',
   },
   KONOR_CLI_CONFIG_INVALID: {
     status: 400,

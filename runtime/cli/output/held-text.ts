@@ -9,7 +9,7 @@ import type { Session } from '../session.ts'
 export function heldText({ path, pinned, head, job }: HeldView): string {
   const what = job === undefined ? 'was rolled back' : `is queued in job ${job}`
   const running = pinned === null ? 'without this path' : `version ${pinned}`
-  return `version ${head} of ${path} ${what}; nodes run ${running}`
+  return `version ${head} of ${path} ${what}; nodes run ${running}${job === undefined ? ' (held)' : ''}`
 }
 
 const ENDS: Readonly<Partial<Record<WentBackView['outcome'], string>>> = {

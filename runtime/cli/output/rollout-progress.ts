@@ -110,11 +110,16 @@ function countsOf(group: GroupView, { revision, wave, counts }: RolloutView): re
   const applied = wave === undefined ? `${spread.done}/${spread.of}` : `${wave.applied}/${nodes}`
   const failed = wave?.failed ?? counts['rejected'] ?? 0
   return [
-    wave === undefined ? `revision ${revision}` : waveLabel(wave),
+    wave === undefined ? revisionLabel(group, revision) : waveLabel(wave),
     `delivered ${wave?.has ?? counts['has'] ?? spread.done}/${nodes}`,
     ...(spread.words === 'applied' ? [`applied ${applied}`] : []),
     ...(failed > 0 ? [`failed ${failed}`] : []),
   ]
+}
+
+function revisionLabel({ committed }: GroupView, revision: number): string {
+  const restores = committed?.revision === revision ? committed.restores : undefined
+  return `revision ${revision}${restores === undefined ? '' : ` (rollback to ${restores})`}`
 }
 
 /** A custom policy can start more waves than it announced. */

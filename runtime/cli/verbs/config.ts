@@ -196,7 +196,7 @@ async function printConfig(
   }
   for (const { groups, value } of view.running ?? [])
     session.io.note(
-      `${listed(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, which differs from the head version`,
+      `${listed(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, but the newest version has:`,
     )
   const text = textOf(view.value)
   if (view.warning !== undefined) session.io.note(`${view.key} ${view.warning}`)
@@ -216,7 +216,7 @@ async function noteChildPaths({ io }: Session, client: Client, path: string): Pr
 
 /** Notes of a script end up in its log, which has more readers than its answer. */
 function runningText(key: string, value: unknown): string {
-  return looksSecret(key, value) ? 'another value' : textOf(value)
+  return looksSecret(key, value) ? 'another value' : `${key}=${textOf(value)}`
 }
 
 function textOf(value: unknown): string {

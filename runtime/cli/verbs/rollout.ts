@@ -157,7 +157,7 @@ function declareUndo(rollout: Command): void {
     .command('undo')
     .summary('roll back to an earlier revision')
     .description(
-      'Roll back to an earlier revision. The rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision.',
+      'Roll back to an earlier revision. The rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision. Do not run this after an automatic rollback: it would revert the last good change.',
     )
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')
@@ -186,7 +186,7 @@ function declareUndo(rollout: Command): void {
       ['konor rollout undo payments-prod --wait', 'Roll back to the previous revision'],
       ['konor rollout undo payments-prod --to 12', 'Restore revision 12'],
     ],
-    next: 'konor describe group GROUP lists the paths that stay held until the next change or retry.',
+    next: 'The ConfigSet keeps the newer values. To discard them, run konor rollout keep GROUP.',
   })
 }
 
@@ -195,7 +195,7 @@ function declareKeep(rollout: Command): void {
     .command('keep')
     .summary('discard a rolled-back change and keep the running version')
     .description(
-      'Discard a rolled-back change. The version that the group runs becomes the head of each held path. The rejected values remain in the history. No values change for any process.',
+      'Discard a rolled-back change. The running values become the newest version of each held ConfigSet. The rejected values remain in the history. No values change for any process.',
     )
     .argument('<group>', 'group name')
     .option('--wait', 'wait for the job to finish')

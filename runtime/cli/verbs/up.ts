@@ -78,6 +78,9 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
         text: () =>
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
+      // The CLI finds the root key only in the default data directory.
+      if (settings.text('data') !== undefined)
+        session.io.note(`to use the CLI, run: export KONOR_API_KEY_FILE=${adminKeyFile}`)
       session.io.note(central.control.health().role === 'looking' ? NEXT_WHILE_LOOKING : NEXT)
       const file = session.settings.text('config')
       beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>

@@ -16,10 +16,15 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'APPLIED', cell: group => countOf(group, 'applied') },
   { title: 'HELD', cell: group => group.held.map(({ path }) => path).join(','), wide: true },
   { title: 'SETS', cell: group => group.sets.join(','), wide: true },
-  { title: 'COMMITTED', age: 'COMMITTED', cell: group => group.committed?.at },
+  { title: 'LAST-COMMIT', age: 'LAST-COMMIT', cell: group => group.committed?.at },
   // Last, since scripts read the others by their place.
   { title: 'DELIVERED', cell: group => countOf(group, 'has') },
   { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
+  {
+    title: 'NOTE',
+    cell: ({ held }) => (held.some(({ job }) => job === undefined) ? 'held' : undefined),
+    sparse: true,
+  },
 ]
 
 export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
@@ -61,8 +66,9 @@ export const revisionColumns: readonly Column<RevisionView>[] = [
 
 export const heldColumns: readonly Column<GroupView['held'][number]>[] = [
   { title: 'PATH', cell: held => held.path },
-  { title: 'PINNED', cell: held => held.pinned },
-  { title: 'HEAD', cell: held => held.head },
+  { title: 'RUNNING-VERSION', cell: held => held.pinned },
+  { title: 'NEWEST-VERSION', cell: held => held.head },
+  { title: 'QUEUED-IN-JOB', cell: held => held.job, sparse: true },
 ]
 
 /** Counts the candidate while there is one, and otherwise the committed revision. */
