@@ -34,6 +34,12 @@ const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_WHILE_LOOKING =
   'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
 
+/** `keyFile` is set for a data directory other than the default, where the CLI does not find the root key. */
+function nextSteps(role: string | undefined, keyFile: string | undefined): string {
+  const next = role === 'looking' ? NEXT_WHILE_LOOKING : NEXT
+  return keyFile ? `to use the CLI, run: export KONOR_API_KEY_FILE=${keyFile}\n${next}` : next
+}
+
 export function declareUp(program: Command, { simulator }: ProgramParts): void {
   const verb = program
     .command('up')
@@ -78,10 +84,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
         text: () =>
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
-      // The CLI finds the root key only in the default data directory.
-      if (settings.text('data') !== undefined)
-        session.io.note(`to use the CLI, run: export KONOR_API_KEY_FILE=${adminKeyFile}`)
-      session.io.note(central.control.health().role === 'looking' ? NEXT_WHILE_LOOKING : NEXT)
+      session.io.note(nextSteps(central.control.health().role, settings.text('data') && adminKeyFile))
       const file = session.settings.text('config')
       beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),
