@@ -144,7 +144,7 @@ async function breakRules(t: ExecutionContext, { order, remove, ended }: Teams):
   t.regex(await refusal(order('queue', '/blog/queue')), /offer queue not found in your catalog/)
   t.regex(
     await refusal(order('service', '/blog/spy', { key: { $output: '/shop/db-0#url' } })),
-    /shared with one of your teams/,
+    /not shared with your teams/,
   )
   t.regex(
     await refusal(order('postgres', '/shop/db-0', { on: { $output: '/shop/app-0#on' } })),

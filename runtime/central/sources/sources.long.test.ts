@@ -94,7 +94,7 @@ test('a repository on a host is followed with its token, woken by webhooks, and 
   t.regex((await konor('describe', 'team', 'a')).out, new RegExp(`main:a.yaml@${first.slice(0, 12)}`))
   const partial = await konor('source', 'sync', 'main')
   t.is(partial.code, 8)
-  t.regex(partial.out, /^bad b.yaml:4: /)
+  t.regex(partial.out, /^invalid b.yaml:4: /)
 
   const { lookedAt: _, ...before } = central.control.source('main').status
   await central.close()
