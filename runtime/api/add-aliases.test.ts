@@ -1,5 +1,6 @@
 import test from 'ava'
 import { governed, manifests } from '../governance/central.test.kit.ts'
+import { BANK, markedCluster } from '../governance/marked-cluster.test.kit.ts'
 import { anyValue, array, nullable, object, ref, renamed, text } from '../manifest/json-schema.ts'
 import { aliasAdder } from './add-aliases.ts'
 
@@ -52,4 +53,14 @@ test('the rollout timeline is served at its new and its old route', async t => {
   const timeline = await first('GET', 'groups/web/revisions/1/timeline')
   t.like(timeline.body, { group: 'web', revision: 1 })
   t.like((await first('GET', 'groups/web/revisions/1/course')).body, { group: 'web', revision: 1 })
+})
+
+test('a group and the node map return their renamed fields under both names', async t => {
+  const { root } = await markedCluster(t, false)
+  const group = (await root('GET', `groups/${BANK.group}`)).body
+  t.is(group.rolledBack.outcome, 'rolled-back')
+  t.deepEqual(group.rolledBack, group.wentBack)
+  const [part] = (await root('GET', `node-map?group=${BANK.group}`)).body.parts
+  t.true(part.statuses.length > 0)
+  t.deepEqual(part.statuses, part.standings)
 })
