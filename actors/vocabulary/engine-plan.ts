@@ -16,7 +16,7 @@ export type EngineName = (typeof ENGINES)[number]
 /** The engines that work on a Kubernetes cluster. */
 export const CLUSTER_ENGINES: readonly EngineName[] = ['helm', 'kubernetes', 'crossplane']
 
-/** What an offer says to its engine beside the folder; docs/guides/platform/kubernetes-engines.md has the forms. */
+/** An offer's options for its engine. See docs/guides/platform/kubernetes-engines.md. */
 export type EngineOptions = {
   readonly namespace?: string
   readonly outputs?: Readonly<Record<string, string>>

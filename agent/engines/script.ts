@@ -11,9 +11,8 @@ const PROGRESS = '> '
 const SIGNALLED = 128
 
 /**
- * Four programs in a folder; docs/guides/platform/offers.md has what each gets and says.
- * Nothing tells how far a program came
- * that was killed, so every change of its plan is unknown then.
+ * Runs four programs from a folder. docs/guides/platform/offers.md describes their input and output. The progress of a
+ * killed program is unknown, so every change in its plan then counts as unknown.
  */
 export const scriptEngine: Engine = {
   async plan(place, isDestroy) {
