@@ -1,7 +1,7 @@
 /**
  * An actor's address: `KIND/REST`, for example `job/01J…`, `group/payments-prod`, `sub/payments-prod/n7`,
  * `configset/teams/payments/stripe`. Addresses are the only ids on the wire, in logs and in the journal. The type
- * carries the kind where it is known, and with it the type of the actor's context: see `runtime/kernel/contexts.ts`.
+ * carries the kind where it is known, and with it the type of the actor's context: see `runtime/core/kernel/contexts.ts`.
  */
 export type Address<Kind extends string = string> = string & { readonly __address: Kind }
 

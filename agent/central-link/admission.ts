@@ -1,6 +1,6 @@
 import type { Token } from '../../actors/vocabulary/token.ts'
-import type { Refused } from '../../runtime/links/protocol.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Refused } from '../../runtime/network/links/protocol.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { HeldToken, NodeState } from '../store/node-state.ts'
 
 /** Central removes a lost ephemeral node within two minutes, unless a rollout keeps it. */

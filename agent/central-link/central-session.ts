@@ -1,12 +1,16 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type BlobFetcher, type BlobServer, createBlobServer } from '../../runtime/links/blob-transfer.ts'
-import { clipApps, clipReason } from '../../runtime/links/clip-text.ts'
-import { createHeartbeat, type Heartbeat } from '../../runtime/links/heartbeat.ts'
-import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/links/link-codec.ts'
-import type { Link, LinkHandler } from '../../runtime/links/link.ts'
-import { LongMessages } from '../../runtime/links/long-messages.ts'
+import {
+  type BlobFetcher,
+  type BlobServer,
+  createBlobServer,
+} from '../../runtime/network/links/blob-transfer.ts'
+import { clipApps, clipReason } from '../../runtime/network/links/clip-text.ts'
+import { createHeartbeat, type Heartbeat } from '../../runtime/network/links/heartbeat.ts'
+import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
+import type { Link, LinkHandler } from '../../runtime/network/links/link.ts'
+import { LongMessages } from '../../runtime/network/links/long-messages.ts'
 import {
   type AgentMessage,
   type CentralMessage,
@@ -21,7 +25,7 @@ import {
   type ReportMessage,
   type SteerMessage,
   type Welcome,
-} from '../../runtime/links/protocol.ts'
+} from '../../runtime/network/links/protocol.ts'
 import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'

@@ -1,6 +1,6 @@
 import { compareOrder } from '../../actors/vocabulary/command-order.ts'
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
-import { LINK_RUNS_MAX } from '../../runtime/links/message-bounds.ts'
+import { LINK_RUNS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type {
   AgentHello,
   Borrowed,
@@ -9,9 +9,9 @@ import type {
   Refused,
   RunsMessage,
   Welcome,
-} from '../../runtime/links/protocol.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+} from '../../runtime/network/links/protocol.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import { generationsOf, type GroupRecord } from '../store/group-record.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'

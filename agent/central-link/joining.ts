@@ -2,7 +2,7 @@
 
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Token } from '../../actors/vocabulary/token.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
 
 /** Tokens that one agent keeps. */

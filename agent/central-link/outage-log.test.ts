@@ -1,8 +1,8 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { REMINDERS } from '../../runtime/ports/counting-logger.ts'
-import { type Logger, silentLogger } from '../../runtime/ports/logger.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { REMINDERS } from '../../runtime/lib/ports/counting-logger.ts'
+import { type Logger, silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { OutageLog } from './outage-log.ts'
 
 const refused = new KonorError('KONOR_LINK_UNREACHABLE', 'no connection')

@@ -1,8 +1,8 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import { countRepeats } from '../../runtime/ports/counting-logger.ts'
-import { isoTime } from '../../runtime/ports/iso-time.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { countRepeats } from '../../runtime/lib/ports/counting-logger.ts'
+import { isoTime } from '../../runtime/lib/ports/iso-time.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
 /** What happened to one link, or to one attempt at one; see `keepLinked`. */
 export interface LinkDown {

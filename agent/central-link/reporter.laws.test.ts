@@ -1,8 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
-import type { ReportMessage } from '../../runtime/links/protocol.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { REPORT_RESEND_MS, Reporter, REPORTS_IN_FLIGHT_MAX } from './reporter.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 60

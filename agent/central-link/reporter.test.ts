@@ -1,9 +1,9 @@
 import test from 'ava'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
-import { encodeAgentMessage } from '../../runtime/links/link-codec.ts'
-import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/links/link.ts'
-import type { ReportMessage } from '../../runtime/links/protocol.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
+import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
+import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import {
   REPORT_COALESCE_MS,
   REPORT_DETAILS_MS,

@@ -1,7 +1,7 @@
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
-import type { ReportMessage } from '../../runtime/links/protocol.ts'
-import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/links/link.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
+import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { News } from '../groups/group-views.ts'
 
 /** Groups sent in one message, fewer when they say much of their programs. Central accepts twice as many. */

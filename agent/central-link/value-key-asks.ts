@@ -1,6 +1,6 @@
-import type { ValueKeysMessage } from '../../runtime/links/protocol.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import type { ValueKey } from '../../runtime/sealing/value-key.ts'
+import type { ValueKeysMessage } from '../../runtime/network/links/protocol.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 
 /** An older central ignores the question. */
 const ANSWER_MS_MAX = 10_000

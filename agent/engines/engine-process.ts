@@ -7,7 +7,7 @@ import { delimiter, join, resolve } from 'node:path'
 import process from 'node:process'
 import type { Writable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
-import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
+import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 
 /** Of a state, and of what a plan prints. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024

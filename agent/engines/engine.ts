@@ -8,7 +8,7 @@ import {
   type PlanNote,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
-import type { Target } from '../../runtime/links/runner-protocol.ts'
+import type { Target } from '../../runtime/network/links/runner-protocol.ts'
 import type { Program } from './engine-process.ts'
 
 /**

@@ -1,5 +1,5 @@
 import { countChanges, isLoss, type PlanNote } from '../../actors/vocabulary/engine-plan.ts'
-import { clipText } from '../../runtime/links/clip-text.ts'
+import { clipText } from '../../runtime/network/links/clip-text.ts'
 import {
   DIAGNOSTIC_LENGTH_MAX,
   OUTPUT_NAMES_MAX,
@@ -7,9 +7,9 @@ import {
   PLAN_NOTES_MAX,
   PLAN_TEXT_LENGTH_MAX,
   type PlanResult,
-} from '../../runtime/links/runner-protocol.ts'
-import { sealPart } from '../../runtime/sealing/engine-state.ts'
-import type { ValueKey } from '../../runtime/sealing/value-key.ts'
+} from '../../runtime/network/links/runner-protocol.ts'
+import { sealPart } from '../../runtime/lib/sealing/engine-state.ts'
+import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { Engine, EnginePlan } from './engine.ts'
 import type { Secrets } from './secrets.ts'
 

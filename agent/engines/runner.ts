@@ -2,15 +2,15 @@ import { existsSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EngineName, TERRAFORM_BINARIES } from '../../actors/vocabulary/engine-plan.ts'
-import type { LongMessages } from '../../runtime/links/long-messages.ts'
+import type { LongMessages } from '../../runtime/network/links/long-messages.ts'
 import {
   decodeToRunner,
   encodeRunnerMessage,
   type Progress,
   type Task,
-} from '../../runtime/links/runner-protocol.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
+} from '../../runtime/network/links/runner-protocol.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
 import { endPlansIn, SHARED_FOLDER, Site } from './site.ts'
 import { type Report, TaskWork } from './task-work.ts'

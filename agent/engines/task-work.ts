@@ -6,7 +6,7 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { Delivery } from '../../actors/vocabulary/delivery.ts'
 import { type Diagnostic, diagnosticText, noteText } from '../../actors/vocabulary/engine-plan.ts'
-import { clipText } from '../../runtime/links/clip-text.ts'
+import { clipText } from '../../runtime/network/links/clip-text.ts'
 import {
   DIAGNOSTICS_MAX,
   LOG_LINE_LENGTH_MAX,
@@ -17,8 +17,8 @@ import {
   STATE_LENGTH_MAX,
   type Task,
   type TaskResult,
-} from '../../runtime/links/runner-protocol.ts'
-import { sealValue } from '../../runtime/sealing/value-key.ts'
+} from '../../runtime/network/links/runner-protocol.ts'
+import { sealValue } from '../../runtime/lib/sealing/value-key.ts'
 import type { RunEnd } from './engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
 import { Secrets } from './secrets.ts'

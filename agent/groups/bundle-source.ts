@@ -4,9 +4,9 @@ import { decodeCanonical, decodeCbor } from '../../actors/vocabulary/canonical/d
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
-import type { Faults } from '../../runtime/ports/fault-points.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import {
@@ -15,8 +15,8 @@ import {
   withWrittenOrder,
 } from '../../actors/vocabulary/canonical/written-order.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isSealed, maySeal, partsOf } from '../../runtime/sealing/sealed-value.ts'
-import { openValue, type ValueKey } from '../../runtime/sealing/value-key.ts'
+import { isSealed, maySeal, partsOf } from '../../runtime/lib/sealing/sealed-value.ts'
+import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { ObtainFailure } from './group-input.ts'
 import { textsOf } from './without-secrets.ts'
 

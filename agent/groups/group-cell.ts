@@ -1,7 +1,7 @@
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { type Entries, inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { emptyRecord, generationsOf, type GroupRecord } from '../store/group-record.ts'
 import { LEFT_GROUPS_MAX } from '../store/node-state.ts'
 import { stepGroup, wakeAtMs } from './group-core.ts'

@@ -5,7 +5,7 @@ import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/di
 import { compareGenerations } from '../store/group-record.ts'
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { createCommittedSigner } from '../../runtime/links/committed-proof.ts'
+import { createCommittedSigner } from '../../runtime/network/links/committed-proof.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
 import { GroupDriver, candidate, generation, process, proofOf } from './testing/group-driver.ts'
 import { readProof } from './group-proofs.ts'

@@ -2,7 +2,7 @@
 
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { verifyCommitted } from '../../runtime/links/committed-proof.ts'
+import { verifyCommitted } from '../../runtime/network/links/committed-proof.ts'
 import {
   type CommittedProof,
   compareGenerations,

@@ -2,8 +2,8 @@
 
 import { type HeldGeneration, refusalOf, sameGeneration } from '../store/group-record.ts'
 import type { GroupReport, ProgramReport, Progress } from '../../actors/vocabulary/report.ts'
-import { clipText } from '../../runtime/links/clip-text.ts'
-import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { clipText } from '../../runtime/network/links/clip-text.ts'
+import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { withBakeStatus } from './bake.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'

@@ -10,7 +10,7 @@ import {
 } from '../store/group-record.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import { backoffMs } from '../../runtime/ports/backoff.ts'
+import { backoffMs } from '../../runtime/lib/ports/backoff.ts'
 import { bakeFailure } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {

@@ -1,4 +1,4 @@
-import { clipText } from '../../runtime/links/clip-text.ts'
+import { clipText } from '../../runtime/network/links/clip-text.ts'
 
 /**
  * One round of asking processes: all that owe an answer, until the last has given it, one refuses, or time is up. An

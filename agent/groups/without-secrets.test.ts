@@ -1,5 +1,5 @@
 import test from 'ava'
-import { LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { HIDDEN, textsOf, withoutSecrets } from './without-secrets.ts'
 
 const KEY = '-----BEGIN KEY-----\nMIIBVgIBADANBgkq\n-----END KEY-----'

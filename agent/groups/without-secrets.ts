@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { encodedForms } from './encoded-forms.ts'
 
 /** What stands in a text where a secret was. */

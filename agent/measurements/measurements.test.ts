@@ -1,9 +1,9 @@
 import test from 'ava'
-import { encodeAgentMessage } from '../../runtime/links/link-codec.ts'
-import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/links/link.ts'
-import { LINK_MEASURED_MEANS_MAX } from '../../runtime/links/message-bounds.ts'
-import type { MeasuredMessage } from '../../runtime/links/protocol.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
+import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
+import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { MEASURED_EVERY_MS, MEASURED_FIRST_MS, Measurements } from './measurements.ts'
 
 function prepared() {

@@ -1,8 +1,8 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { meanOfMeasured } from '../../actors/vocabulary/measurement.ts'
-import { LINK_MEASURED_MEANS_MAX } from '../../runtime/links/message-bounds.ts'
-import type { MeasuredMean, MeasuredMessage } from '../../runtime/links/protocol.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import type { MeasuredMean, MeasuredMessage } from '../../runtime/network/links/protocol.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Measured } from '../socket/session-context.ts'
 
 /** How often central is told what was measured, while there is something new. */

@@ -1,8 +1,8 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { createKeyring } from '../../runtime/gossip/wire/keyring.ts'
-import { KEYS_MAX } from '../../runtime/gossip/wire/wire-limits.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { createKeyring } from '../../runtime/network/gossip/wire/keyring.ts'
+import { KEYS_MAX } from '../../runtime/network/gossip/wire/wire-limits.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { followKeys, hostOf, whereToBind } from './gossip-host.ts'
 
 const places = (chosen: string | undefined, last: string | null, localHost: string | undefined) =>

@@ -1,22 +1,22 @@
 // The node's gossip member: where it is bound, how it is started, and how its keys follow central's.
 
-import { createMember, type Member } from '../../runtime/gossip/core/member.ts'
-import type { UdpHost, UdpHostOptions } from '../../runtime/gossip/udp/udp-host.ts'
+import { createMember, type Member } from '../../runtime/network/gossip/core/member.ts'
+import type { UdpHost, UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { PRESETS } from '../../runtime/gossip/core/config.ts'
-import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
-import type { MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
-import { createKeyring, type Keyring } from '../../runtime/gossip/wire/keyring.ts'
-import type { GossipInvitation } from '../../runtime/links/protocol.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
+import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import type { MemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'
+import { createKeyring, type Keyring } from '../../runtime/network/gossip/wire/keyring.ts'
+import type { GossipInvitation } from '../../runtime/network/links/protocol.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import {
   formatGossipAddress,
   isWildcard,
   parseGossipAddress,
   readGossipAddress,
-} from '../../runtime/gossip/udp/gossip-address.ts'
+} from '../../runtime/network/gossip/udp/gossip-address.ts'
 
 type Parts = 'address' | 'keyring' | 'stats' | 'join' | 'leave' | 'describe' | 'request' | 'serve' | 'close'
 type ParcelParts = 'keepParcels' | 'askForParcel'

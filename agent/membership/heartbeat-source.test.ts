@@ -1,7 +1,7 @@
 import test from 'ava'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import { silentLogger } from '../../runtime/ports/logger.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import { silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { HEARTBEAT_POLL_MS, HeartbeatSource } from './heartbeat-source.ts'
 
 function watched(read: () => Uint8Array | undefined) {

@@ -1,6 +1,6 @@
-import { HEARTBEAT_BYTES_MAX } from '../../runtime/gossip/core/messages.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import { HEARTBEAT_BYTES_MAX } from '../../runtime/network/gossip/core/messages.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
 /** How often a node looks at itself for others. */
 export const HEARTBEAT_POLL_MS = 5_000

@@ -1,7 +1,7 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { SEEDS_MAX } from '../../runtime/gossip/core/join.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SEEDS_MAX } from '../../runtime/network/gossip/core/join.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { MEMBERS_KEPT_MAX, membersToKeep, seedsToAsk } from './known-members.ts'
 
 const address = fc.integer({ min: 1, max: 80 }).map(n => `10.0.0.${n}:7602`)

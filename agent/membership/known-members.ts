@@ -1,6 +1,6 @@
-import { SEEDS_MAX } from '../../runtime/gossip/core/join.ts'
-import { readGossipAddress } from '../../runtime/gossip/udp/gossip-address.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import { SEEDS_MAX } from '../../runtime/network/gossip/core/join.ts'
+import { readGossipAddress } from '../../runtime/network/gossip/udp/gossip-address.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 
 /** Addresses of other members that an agent keeps, to find them again without central. */
 export const MEMBERS_KEPT_MAX = 32

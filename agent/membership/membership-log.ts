@@ -1,5 +1,5 @@
-import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
 /** Shorter stalls are the daily life of an event loop on a busy machine. */
 const STALL_WORTH_TELLING_MS = 1_000

@@ -1,15 +1,18 @@
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
-import { isLive } from '../../runtime/gossip/core/member-record.ts'
-import { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
-import { createMemberIdentity, type MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
-import type { GossipInvitation, Welcome } from '../../runtime/links/protocol.ts'
-import { type Backoff, backoffMs } from '../../runtime/ports/backoff.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import { isLive } from '../../runtime/network/gossip/core/member-record.ts'
+import { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
+import {
+  createMemberIdentity,
+  type MemberIdentity,
+} from '../../runtime/network/gossip/wire/member-identity.ts'
+import type { GossipInvitation, Welcome } from '../../runtime/network/links/protocol.ts'
+import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import type { BundleKey, StoredGossip, NodeState } from '../store/node-state.ts'
 import {

@@ -1,9 +1,9 @@
-import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
-import type { Member } from '../../runtime/gossip/core/member.ts'
-import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
+import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import type { Member } from '../../runtime/network/gossip/core/member.ts'
+import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { UdpHostOptions } from '../../runtime/gossip/udp/udp-host.ts'
-import { createRecordSeal } from '../../runtime/gossip/wire/member-identity.ts'
+import type { UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
+import { createRecordSeal } from '../../runtime/network/gossip/wire/member-identity.ts'
 import type { GossipHost } from './gossip-host.ts'
 
 /** A member without a network: it sees what a test shows it. */

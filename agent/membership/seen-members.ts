@@ -1,8 +1,8 @@
 // The other members as this node sees them, and which of them may share a group with it.
 
 import { createHmac } from 'node:crypto'
-import type { MemberStatus } from '../../runtime/gossip/core/member-record.ts'
-import type { MemberAddress, MemberId } from '../../runtime/gossip/core/messages.ts'
+import type { MemberStatus } from '../../runtime/network/gossip/core/member-record.ts'
+import type { MemberAddress, MemberId } from '../../runtime/network/gossip/core/messages.ts'
 import type { BundleKey } from '../store/node-state.ts'
 import type { GossipHost } from './gossip-host.ts'
 

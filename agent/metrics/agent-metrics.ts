@@ -1,6 +1,6 @@
 import { Gauge, Registry } from 'prom-client'
 import type { ProgramState } from '../../actors/vocabulary/report.ts'
-import type { DiskSpace } from '../../runtime/ports/node/node-disk.ts'
+import type { DiskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 
 /** The one declaration of an agent's metrics: they and `docs/reference/metrics.md` are made from it. */

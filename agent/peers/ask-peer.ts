@@ -1,8 +1,8 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { CommittedProof } from '../store/group-record.ts'
-import { streamFailed } from '../../runtime/gossip/wire/stream-seal.ts'
+import { streamFailed } from '../../runtime/network/gossip/wire/stream-seal.ts'
 import { mayBelongTo, seenMembers } from '../membership/seen-members.ts'
 import type { Membership } from '../membership/membership.ts'
 import {

@@ -5,10 +5,10 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import { seal, unseal } from '../store/sealed-files.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { LINK_BLOB_BYTES_MAX, LINK_PROOF_BYTES_MAX } from '../../runtime/links/message-bounds.ts'
+import { LINK_BLOB_BYTES_MAX, LINK_PROOF_BYTES_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 
 /** A link that is lost for less is nothing that peers should hear of: centrals restart. */

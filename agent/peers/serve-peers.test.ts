@@ -1,9 +1,9 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { silentLogger } from '../../runtime/ports/logger.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import {
   decodeProof,

@@ -1,9 +1,9 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import type { Random } from '../../runtime/ports/random.ts'
-import { maySeal } from '../../runtime/sealing/sealed-value.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
+import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 import {
   encodeProof,

@@ -1,7 +1,7 @@
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import test from 'ava'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import {
   SETTLE_MS,
   linesOf,

@@ -1,5 +1,5 @@
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { RunningCommand } from './running-command.ts'
 
 /** The time limit of `--check` and `--reload`. The rollout waits while they run. */

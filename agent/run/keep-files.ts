@@ -1,5 +1,5 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { NO_WORD } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'

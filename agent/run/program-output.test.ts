@@ -3,7 +3,7 @@ import { ChildProgram } from '../../simulations/kit/child-program.ts'
 import { LastLines } from './program-output.ts'
 
 const MODULE = new URL('running-command.js', import.meta.url).href
-const CLOCK = new URL('../../runtime/ports/node/node-clock.js', import.meta.url).href
+const CLOCK = new URL('../../runtime/lib/ports/node/node-clock.js', import.meta.url).href
 
 /** Runs a shell script as `konor run` runs its program; `said` is what it takes for its last words. */
 async function ran(t: ExecutionContext, script: string) {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
 import { promisify } from 'node:util'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 const execute = promisify(execFile)
 const [OUT, ERR] = [1, 2] as const

@@ -1,7 +1,7 @@
 import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
-import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import {
   type AgentConnection,
   fetchBundle,
@@ -10,7 +10,7 @@ import {
 } from '../sdk/agent-connection.ts'
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { yamlText } from '../../runtime/ports/yaml-text.ts'
+import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
 import { variableText } from './entries-as-environment.ts'
 
 export interface ReadGroupOptions {

@@ -1,5 +1,5 @@
 import { stringify } from 'smol-toml'
-import { yamlText } from '../../runtime/ports/yaml-text.ts'
+import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {

@@ -1,6 +1,6 @@
 import { appendFileSync, closeSync, existsSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { REPORT_FILE_BYTES_MAX, REPORT_FILE_LOOK_MS, ReportFile } from './report-file.ts'
 
 function prepared(t: ExecutionContext) {

@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 
 /** How often the file is looked at. */
 export const REPORT_FILE_LOOK_MS = 1_000

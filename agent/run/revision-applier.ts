@@ -1,5 +1,5 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import {
   canCheckStagedFiles,

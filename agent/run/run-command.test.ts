@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import test from 'ava'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import {
   SERVICE,
   SETTLE_MS,

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 /** Signals that `konor run` passes on to its command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { RunningCommand } from './running-command.ts'
 

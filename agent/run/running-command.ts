@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { ProgramOutput } from './program-output.ts'
 import { MARK, MARK_FD, newMark, openMarkFile, ProgramTree } from './program-tree.ts'
 

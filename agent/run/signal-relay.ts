@@ -1,4 +1,4 @@
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { ENDING_SIGNALS, listenForSignals, type SignalSource, SignalWitness } from './run-signals.ts'
 import type { CommandExit } from './running-command.ts'
 import type { SupervisedCommand } from './supervised-command.ts'

@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { Change, Snapshot } from './snapshot.ts'
 import { CHANGES_WAITING_MAX, ClientCore, type ProcessAnswer } from './client-core.ts'
 import type { Rejection } from './konor-client.ts'

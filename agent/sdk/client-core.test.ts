@@ -1,5 +1,5 @@
 import test from 'ava'
-import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { ClientCore, type ProcessAnswer } from './client-core.ts'
 import type { Snapshot } from './snapshot.ts'
 

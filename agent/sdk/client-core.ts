@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
 import {
   agedSnapshot,

@@ -1,5 +1,5 @@
 import { isMeasurable, isMetricName, meanOfMeasured } from '../../actors/vocabulary/measurement.ts'
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { METRICS_PER_REPORT_MAX } from '../socket/socket-limits.ts'
 
 /** What is reported within a second goes out as one number, its mean: a program may report each of its requests. */

@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessAnswer } from './client-core.ts'
 import { coreMembers, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'

@@ -1,4 +1,4 @@
-import type { ListenLocal } from '../../runtime/ports/local-stream.ts'
+import type { ListenLocal } from '../../runtime/lib/ports/local-stream.ts'
 import { type SocketServer, type SocketServerOptions, startSocketServer } from './socket-server.ts'
 
 /** A socket that serves only these groups. No other socket of the node serves them. */

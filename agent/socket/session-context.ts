@@ -1,6 +1,6 @@
-import type { Clock } from '../../runtime/ports/clock.ts'
-import type { Faults } from '../../runtime/ports/fault-points.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { GroupService } from '../groups/group-service.ts'
 import type { ServedStates } from './served-states.ts'
 

@@ -2,7 +2,7 @@ import { chmodSync, chownSync, lstatSync, mkdirSync, renameSync, type Stats, unl
 import { connect, createServer } from 'node:net'
 import { dirname } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { DialLocal, ListenLocal } from '../../runtime/ports/local-stream.ts'
+import type { DialLocal, ListenLocal } from '../../runtime/lib/ports/local-stream.ts'
 import { defaultSocketPath, thisSocketHost } from './default-socket-path.ts'
 
 const SOCKET_MODE = 0o660

@@ -1,8 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Disk } from '../../runtime/ports/disk.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { Disk } from '../../runtime/lib/ports/disk.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type AgentStore, openAgentStore } from './agent-store.ts'
 import type { HeldToken } from './node-state.ts'
 

@@ -2,9 +2,9 @@ import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import { privateKeyOf, publicBytesOf } from '../../actors/vocabulary/raw-keys.ts'
-import type { KeyPair } from '../../runtime/links/link.ts'
-import type { Disk } from '../../runtime/ports/disk.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { KeyPair } from '../../runtime/network/links/link.ts'
+import type { Disk } from '../../runtime/lib/ports/disk.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import { SEAL_KEY_BYTES } from './sealed-files.ts'
 
 const SEED_BYTES = 32

@@ -2,8 +2,8 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
-import type { Borrowed, GossipInvitation } from '../../runtime/links/protocol.ts'
-import type { ValueKey } from '../../runtime/sealing/value-key.ts'
+import type { Borrowed, GossipInvitation } from '../../runtime/network/links/protocol.ts'
+import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import { emptyRecord, type GroupRecord } from './group-record.ts'
 
 /** The cluster that the agent joined, as its first token named it. */

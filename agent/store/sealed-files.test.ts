@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import test from 'ava'
 import fc from 'fast-check'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Disk } from '../../runtime/ports/disk.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { Disk } from '../../runtime/lib/ports/disk.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import { createGenerationFiles, seal, SEAL_OVERHEAD_BYTES, unseal } from './sealed-files.ts'
 
 const BYTES = Buffer.from('a bundle that two groups want')

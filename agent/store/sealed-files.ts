@@ -3,10 +3,10 @@
 import { join } from 'node:path'
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Disk } from '../../runtime/ports/disk.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { Disk } from '../../runtime/lib/ports/disk.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import { type Digest, digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
-import { maySeal } from '../../runtime/sealing/sealed-value.ts'
+import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import { type CountedState, decodeNodeState, emptyNodeState, encodeNodeState } from './node-state.ts'
 
 /** Largest state file: a bound on what is read at start. */

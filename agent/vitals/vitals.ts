@@ -2,8 +2,8 @@ import {
   encodeStatistics,
   type PlatformKind,
   PLATFORM_KINDS,
-} from '../../runtime/analytics/statistics-codec.ts'
-import type { Clock } from '../../runtime/ports/clock.ts'
+} from '../../runtime/network/links/statistics-codec.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 /** Asked again sooner than this, the same is told: gossip and link share one look. */
 export const VITALS_FRESH_MS = 4_000

@@ -2,6 +2,6 @@
 // `agent`. After a reboot the programs of a node wait for the agent, and the other verbs take long to load.
 import { createRootCommand } from './root-command.ts'
 import { runProgram } from './run-program.ts'
-import { declareAgent } from './verbs/agent.ts'
+import { declareAgent } from './commands/agent.ts'
 
 await runProgram(createRootCommand(declareAgent))

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers'
 import test from 'ava'
 import { freePort } from '../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { PASSWORD, startMailServer } from '../webhooks/people/mail-server.test.kit.ts'
+import { PASSWORD, startMailServer } from '../monitoring/notifications/alerts/mail-server.test.kit.ts'
 import { MANIFEST, startCluster } from './cluster.test.kit.ts'
 
 const KEY = 'routingkey'.padEnd(32, '0')

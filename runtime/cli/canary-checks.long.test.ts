@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import type { GroupView } from '../control/views.ts'
+import type { GroupView } from '../core/contract/views.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
 import { startCluster } from './cluster.test.kit.ts'

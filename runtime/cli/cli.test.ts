@@ -6,7 +6,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { freePort } from '../../simulations/kit/free-port.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { GOOD_KEY } from '../api/memory-control.test.kit.ts'
+import { GOOD_KEY } from '../server/api/memory-control.test.kit.ts'
 import { konorWithServer, runKonor } from './run-konor.test.kit.ts'
 
 const MANIFEST = 'apiVersion: konorkestra/v1\nkind: Group\n'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { GroupView, RevisionView } from '../control/views.ts'
+import type { GroupView, RevisionView } from '../core/contract/views.ts'
 import { conditionOf } from './condition.ts'
 
 const at = (revision: number, restores?: number): RevisionView => ({

@@ -1,9 +1,9 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
-import type { GroupView, JobView, NodeView } from '../control/views.ts'
-import { isSpread } from '../kinds/group/spread.ts'
-import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../control/upgrade-views.ts'
-import { displayName } from '../control/display-name.ts'
+import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../core/contract/deployment-views.ts'
+import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
+import { isSpread } from '../core/kinds/group/spread.ts'
+import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../core/contract/upgrade-views.ts'
+import { displayName } from '../core/contract/display-name.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'

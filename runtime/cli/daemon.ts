@@ -1,12 +1,12 @@
 import { constants } from 'node:os'
 import process from 'node:process'
-import type { Logger } from '../ports/logger.ts'
-import { countRepeats } from '../ports/counting-logger.ts'
-import { createEnvFaults } from '../ports/node/env-faults.ts'
-import { nodeClock } from '../ports/node/node-clock.ts'
-import { nodeRandom } from '../ports/node/node-random.ts'
+import type { Logger } from '../lib/ports/logger.ts'
+import { countRepeats } from '../lib/ports/counting-logger.ts'
+import { createEnvFaults } from '../lib/ports/node/env-faults.ts'
+import { nodeClock } from '../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { DhtOptions } from '../links/swarm/load-hyperswarm.ts'
+import type { DhtOptions } from '../network/links/swarm/load-hyperswarm.ts'
 import type { Settings } from './settings/resolve-settings.ts'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
@@ -45,7 +45,7 @@ const COUNTS_EVERY_MS = 5_000
 
 /** The ports that a long-running program gets from this process; its log goes to standard error. */
 export async function programPorts(name: string, settings: Settings) {
-  const { createPinoLogger } = await import('../ports/node/pino-logger.ts')
+  const { createPinoLogger } = await import('../lib/ports/node/pino-logger.ts')
   const level = (settings.text('log-level') ?? 'info') as Parameters<typeof createPinoLogger>[0]['level']
   // Reloads set the level of `rootLogger`, and answer every signal there, however often it comes.
   const rootLogger = createPinoLogger({ level, pretty: process.stderr.isTTY === true, name })

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import test from 'ava'
-import type { JobView, PathView } from '../control/views.ts'
+import type { JobView, PathView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 interface OpenApi {

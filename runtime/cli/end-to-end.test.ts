@@ -4,7 +4,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
 import { isJournalInFiles } from '../../simulations/kit/test-journal.ts'
 import { testInFull } from '../../simulations/kit/test-in-full.ts'
-import type { GroupView, JobView } from '../control/views.ts'
+import type { GroupView, JobView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
+import { type DeploymentView, isAsOrdered } from '../core/contract/deployment-views.ts'
 import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
@@ -10,7 +10,7 @@ import { createPatience } from './patience.ts'
 import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { deploymentRowColumns, deployments, enginePlanOf } from './things/deployments.ts'
+import { deploymentRowColumns, deployments, enginePlanOf } from './resources/deployments.ts'
 
 const POLL_MS = 200
 

@@ -5,8 +5,8 @@ import {
   type UpgradeState,
   upgradeTail,
   type UpgradeView,
-} from '../control/upgrade-views.ts'
-import type { Column } from '../kinds/column.ts'
+} from '../core/contract/upgrade-views.ts'
+import type { Column } from '../core/kinds/column.ts'
 import { tellOnInterrupt } from './cli-io.ts'
 import { jsonBody, patientClient } from './client/client.ts'
 import { titledTable } from './output/print.ts'
@@ -14,8 +14,8 @@ import { createPatience } from './patience.ts'
 import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { catalog } from './things/deployments.ts'
-import { displayName } from '../control/display-name.ts'
+import { catalog } from './resources/deployments.ts'
+import { displayName } from '../core/contract/display-name.ts'
 
 /** An upgrade takes a step a second at most. */
 const POLL_MS = 500

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { keysToBackUp } from './verbs/backup.ts'
+import { keysToBackUp } from './commands/backup.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
 test('the keys of the backup before may be there already, and others are never lost', t => {

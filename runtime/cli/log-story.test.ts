@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { ChildProgram } from '../../simulations/kit/child-program.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import type { JobView } from '../control/views.ts'
+import type { JobView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 type Line = Readonly<Record<string, unknown>>

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { freePort } from '../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../core/governance/central.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 test('a machine joins with one line, gains and loses services untouched, and follows a central that moves', async t => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { createKonor } from '../../simulations/verbs/konor.ts'
+import { createKonor } from '../../simulations/commands/konor.ts'
 import { runProgram } from './run-program.ts'
 
 await runProgram(createKonor())

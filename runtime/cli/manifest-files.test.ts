@@ -3,8 +3,8 @@ import { dirname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { KINDS } from '../kinds/kinds.ts'
-import { parseManifests } from '../manifest/parse-manifests.ts'
+import { KINDS } from '../core/kinds/kinds.ts'
+import { parseManifests } from '../core/manifest/parse-manifests.ts'
 import { readManifests } from './manifest-files.ts'
 
 const SET =

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupNodeView, JobView } from '../control/views.ts'
+import type { GroupNodeView, JobView } from '../core/contract/views.ts'
 import { refuseDegraded, watchRetry } from './node-answers.ts'
 
 const io = { note() {}, progress() {} } as never

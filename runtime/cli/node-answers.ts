@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView, JobView } from '../control/views.ts'
-import { nodeClock } from '../ports/node/node-clock.ts'
+import type { GroupNodeView, GroupView, JobView } from '../core/contract/views.ts'
+import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import type { Session } from './session.ts'

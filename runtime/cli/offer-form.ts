@@ -1,11 +1,11 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { OfferView } from '../control/deployment-views.ts'
-import type { Column } from '../kinds/column.ts'
-import { applicableSchemas, fieldSchemas, listedFields } from '../manifest/form-fields.ts'
-import type { Schema } from '../manifest/json-schema.ts'
-import { VALUE_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
-import { OUTPUT_KEY, referencesIn } from '../manifest/output-references.ts'
-import { isSchema } from '../manifest/schema-parts.ts'
+import type { OfferView } from '../core/contract/deployment-views.ts'
+import type { Column } from '../core/kinds/column.ts'
+import { applicableSchemas, fieldSchemas, listedFields } from '../core/manifest/form-fields.ts'
+import type { Schema } from '../core/manifest/json-schema.ts'
+import { VALUE_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
+import { OUTPUT_KEY, referencesIn } from '../core/manifest/output-references.ts'
+import { isSchema } from '../core/manifest/schema-parts.ts'
 import { lostNumber, typedEntries, typedValue } from './typed-entries.ts'
 
 /** Nested fields that `fieldsOf` lists. A recursive form has no end. */

@@ -2,8 +2,8 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { OFFER_BYTES_MAX } from '../kinds/offer/offer.ts'
-import type { ManifestSource } from '../manifest/manifest-document.ts'
+import { OFFER_BYTES_MAX } from '../core/kinds/offer/offer.ts'
+import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import { manifestBody } from './manifest-files.ts'
 
 const offerText = (spec = ''): string => `apiVersion: konorkestra/v1

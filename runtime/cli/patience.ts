@@ -1,5 +1,5 @@
-import { nodeClock } from '../ports/node/node-clock.ts'
-import type { GroupView, JobView } from '../control/views.ts'
+import { nodeClock } from '../lib/ports/node/node-clock.ts'
+import type { GroupView, JobView } from '../core/contract/views.ts'
 import { isFrozen } from './output/tell-waiting.ts'
 
 /** How long a command follows what stands still, unless `--timeout` says otherwise. */

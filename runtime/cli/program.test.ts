@@ -1,5 +1,5 @@
 import test from 'ava'
-import { createKonor } from '../../simulations/verbs/konor.ts'
+import { createKonor } from '../../simulations/commands/konor.ts'
 import { reportError } from './run-program.ts'
 import { VERBS_OF_OTHER_TOOLS } from './unknown-verbs.ts'
 

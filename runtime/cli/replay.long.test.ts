@@ -1,7 +1,7 @@
 import test from 'ava'
-import type { ActorAtView } from '../control/actor-views.ts'
-import type { StateSummary } from '../replay/state-summary.ts'
-import type { StoryRecord } from '../replay/tell-story.ts'
+import type { ActorAtView } from '../core/contract/actor-views.ts'
+import type { StateSummary } from '../core/replay/state-summary.ts'
+import type { StoryRecord } from '../core/replay/tell-story.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 test('a journal replays to any point, beside a central that runs and of one that is stopped', async t => {

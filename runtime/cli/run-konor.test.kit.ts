@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { GOOD_KEY } from '../api/memory-control.test.kit.ts'
-import { startTestApi } from '../api/start-test-api.test.kit.ts'
+import { GOOD_KEY } from '../server/api/memory-control.test.kit.ts'
+import { startTestApi } from '../server/api/start-test-api.test.kit.ts'
 
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 

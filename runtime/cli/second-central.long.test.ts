@@ -4,8 +4,8 @@ import test, { type ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/index.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { isJournalInFiles } from '../../simulations/kit/test-journal.ts'
-import type { FleetDiffView } from '../control/fleet-views.ts'
-import type { GroupView } from '../control/views.ts'
+import type { FleetDiffView } from '../core/contract/fleet-views.ts'
+import type { GroupView } from '../core/contract/views.ts'
 import { MANIFEST, startCluster } from './cluster.test.kit.ts'
 
 const BY_HAND = `${MANIFEST.replace('policy: eventual', 'policy: by-hand')}---

@@ -1,10 +1,10 @@
 // The `konor` of the single file: the verbs that a node needs, and nothing of central.
 import { createRootCommand } from './root-command.ts'
 import { runProgram } from './run-program.ts'
-import { declareAgent } from './verbs/agent.ts'
-import { declareRead } from './verbs/read.ts'
-import { declareRun } from './verbs/run.ts'
-import { declareVersion } from './verbs/version.ts'
+import { declareAgent } from './commands/agent.ts'
+import { declareRead } from './commands/read.ts'
+import { declareRun } from './commands/run.ts'
+import { declareVersion } from './commands/version.ts'
 
 const OTHER_VERBS =
   'This executable has only the node commands. For the others, such as up and get, install the konorkestra package.'

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { startLoopbackDht } from '../links/swarm/loopback-dht.test.kit.ts'
+import { startLoopbackDht } from '../network/links/swarm/loopback-dht.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 

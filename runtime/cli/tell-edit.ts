@@ -1,11 +1,11 @@
-import type { GroupView, JobView, KeyView, PathView } from '../control/views.ts'
-import { isSealed } from '../sealing/sealed-value.ts'
+import type { GroupView, JobView, KeyView, PathView } from '../core/contract/views.ts'
+import { isSealed } from '../lib/sealing/sealed-value.ts'
 import type { Client } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { linesOf, NEW_KEYS_MAX, newKeysText, tellChange } from './output/change-text.ts'
 import type { EntryRow } from './output/columns.ts'
 import type { Session } from './session.ts'
-import { configRoute } from './things/config-sets.ts'
+import { configRoute } from './resources/config-sets.ts'
 
 /** Keys whose values are told; a longer command line is a script's, and the rest is counted. */
 const KEYS_TOLD_MAX = 20

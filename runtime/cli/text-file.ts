@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
-import { compressionOf, decodeText, EncodingFault } from '../manifest/decode-text.ts'
+import { compressionOf, decodeText, EncodingFault } from '../core/manifest/decode-text.ts'
 
 /**
  * The text of a file that a person wrote, however their editor saved it. `what` is what it should hold; `older` the

@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { hasEachKeyOnce, isTooDeep } from '../manifest/read-json.ts'
-import { SYNTAX_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
+import { hasEachKeyOnce, isTooDeep } from '../core/manifest/read-json.ts'
+import { SYNTAX_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
 import { readText } from './text-file.ts'
 
 /** Entries as they were typed, `KEY=VALUE` each. With `asText` every value is the text that stands there. */

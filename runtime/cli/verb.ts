@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { Journal } from '../journal/journal.ts'
-import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
-import type { Thing } from './things/thing.ts'
+import type { Rehearser } from '../core/rehearsals/rehearsal-outcome.ts'
+import type { Thing } from './resources/thing.ts'
 import type { Session } from './session.ts'
 
 /** What the help of a verb teaches beside its flags. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { AuditView, HistoryView } from '../control/views.ts'
+import type { AuditView, HistoryView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 interface List<Item> {

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
+import { SOURCES_MEDIA_TYPE } from '../core/contract/rest-terms.ts'
 import { forUsers } from './client-error.ts'
 import { type Asking, jsonOf, newIdempotencyKey, type Query, type Requester } from './requester.ts'
 import type { Route, VersionedWriteOptions } from './route.ts'

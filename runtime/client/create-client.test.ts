@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { GOOD_KEY } from '../api/memory-control.test.kit.ts'
-import { startTestApi } from '../api/start-test-api.test.kit.ts'
+import { GOOD_KEY } from '../server/api/memory-control.test.kit.ts'
+import { startTestApi } from '../server/api/start-test-api.test.kit.ts'
 import { createClient } from './index.ts'
 
 test('the routes of the API understand what the client sends', async t => {

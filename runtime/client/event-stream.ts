@@ -1,5 +1,5 @@
-import { EVENT_HEARTBEAT_MS } from '../control/rest-terms.ts'
-import type { Clock } from '../ports/clock.ts'
+import { EVENT_HEARTBEAT_MS } from '../core/contract/rest-terms.ts'
+import type { Clock } from '../lib/ports/clock.ts'
 
 export interface StreamedEvent {
   readonly id: string | undefined

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { PROBLEM_MEDIA_TYPE, type Problem } from '../control/problem.ts'
+import { PROBLEM_MEDIA_TYPE, type Problem } from '../core/contract/problem.ts'
 import { RemoteError } from './remote-error.ts'
 
 /** What a proxy answers when nothing behind it does. */

@@ -1,5 +1,5 @@
-import { nodeClock } from '../ports/node/node-clock.ts'
-import { nodeRandom } from '../ports/node/node-random.ts'
+import { nodeClock } from '../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import type { Client, ClientOptions } from './client.ts'
 import { createClientOn } from './create-client.ts'
 

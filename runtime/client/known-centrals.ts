@@ -1,4 +1,4 @@
-import { isLoopback } from '../control/rest-terms.ts'
+import { isLoopback } from '../core/contract/rest-terms.ts'
 
 /** The addresses at which one client can ask: those that it was given, and those that a central named. */
 export class KnownCentrals {

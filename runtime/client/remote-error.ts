@@ -1,6 +1,6 @@
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Problem } from '../control/problem.ts'
+import type { Problem } from '../core/contract/problem.ts'
 
 /** A problem document that a central answered. Its code may be one that this program does not know yet. */
 export class RemoteError extends Error {

@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../ports/clock.ts'
-import type { Random } from '../ports/random.ts'
+import type { Clock } from '../lib/ports/clock.ts'
+import type { Random } from '../lib/ports/random.ts'
 import { causeCode, refusalIn, timedOut, unexpected, unreachable, wasNeverSent } from './failures.ts'
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'

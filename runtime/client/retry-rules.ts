@@ -1,5 +1,5 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../ports/clock.ts'
+import type { Clock } from '../lib/ports/clock.ts'
 import { RemoteError } from './remote-error.ts'
 
 /** When a request that failed is sent again. */

@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { hasEnded, isCausedBy } from '../control/job-end.ts'
-import type { Clock } from '../ports/clock.ts'
+import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
+import type { Clock } from '../lib/ports/clock.ts'
 import type { Job, Operations } from './api.generated.ts'
 import { ClientError, isClientError } from './client-error.ts'
 import { pause } from './retry-rules.ts'

@@ -1,6 +1,6 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type Faults, noFaults } from '../ports/fault-points.ts'
+import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, conflict } from './check-append.ts'
 import {
   type AppendRequest,

@@ -1,5 +1,5 @@
-import type { Clock } from '../ports/clock.ts'
-import type { Random } from '../ports/random.ts'
+import type { Clock } from '../lib/ports/clock.ts'
+import type { Random } from '../lib/ports/random.ts'
 
 /** Two that begin above the same one in the same millisecond, or by clocks that are behind, still differ. */
 const SPREAD = 1_000

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type Faults, noFaults } from '../ports/fault-points.ts'
+import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, invalid } from './check-append.ts'
 import { type CopiedJournal, unfinishedCopy } from './copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './journal.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { writeFiles } from './repository.test.kit.ts'
-import { runCommand } from '../ports/node/run-command.ts'
+import { runCommand } from '../lib/ports/node/run-command.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
 testWithDocker('an application runs as in a clone, whatever the shell of konta has', async t => {

@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import process from 'node:process'
 import { type Variables, variablesIn } from './env-file.ts'
-import { accountHome, type CommandOptions } from '../ports/node/run-command.ts'
+import { accountHome, type CommandOptions } from '../lib/ports/node/run-command.ts'
 
 /** Both in the order in which Compose looks for them. */
 const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']

@@ -1,7 +1,12 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type CommandOptions, type CommandResult, reasonOf, runCommand } from '../ports/node/run-command.ts'
+import {
+  type CommandOptions,
+  type CommandResult,
+  reasonOf,
+  runCommand,
+} from '../lib/ports/node/run-command.ts'
 import { PASS_MARK } from './leftovers.ts'
 import {
   type ComposeModel,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { runCommand } from '../ports/node/run-command.ts'
+import { runCommand } from '../lib/ports/node/run-command.ts'
 import { kontaServer, missing, testWithDocker } from './server.test.kit.ts'
 
 test('where Docker does not answer nothing is done, and it says what has to work', async t => {

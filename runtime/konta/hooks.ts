@@ -2,7 +2,7 @@ import { access, constants, mkdir, readFile, rename, rm } from 'node:fs/promises
 import { dirname, join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { LookedRepository } from './look.ts'
-import { reasonOf, runCommand } from '../ports/node/run-command.ts'
+import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import type { HookName, KontaSettings, Say } from './settings.ts'
 import type { Reason } from './state.ts'
 

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { ComposeService } from './compose-model.ts'
-import { type CommandResult, reasonOf, runCommand } from '../ports/node/run-command.ts'
+import { type CommandResult, reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import type { KontaState, Release } from './state.ts'
 import type { Say } from './settings.ts'
 

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import type { AppReport, SteerMessage } from '../links/protocol.ts'
+import type { AppReport, SteerMessage } from '../network/links/protocol.ts'
 import { steerApp } from './steer-app.ts'
 import { readStatus } from './status.ts'
 import { Bell, LEAVE_MS, type WatchOptions, watchRepository } from './watch.ts'

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { rm, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Entry, type Module, unfit } from '../git/commit-files.ts'
-import type { GitCopy } from '../git/git-copy.ts'
+import { type Entry, type Module, unfit } from '../lib/git/commit-files.ts'
+import type { GitCopy } from '../lib/git/git-copy.ts'
 import { walk } from './folder-files.ts'
 
 /** The sizes that a pointer of Git LFS can have. */

@@ -3,7 +3,7 @@ import { open, rm, symlink } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { walk } from './folder-files.ts'
-import { reasonOf, runCommand } from '../ports/node/run-command.ts'
+import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 
 /** Names by which SOPS knows the format itself. */
 const SOPS_NAMES = /\.(env|ya?ml|json|ini)$/

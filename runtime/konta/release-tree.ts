@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
-import { type CommitFiles, type Entry, LINK, partsOf, unfit } from '../git/commit-files.ts'
+import { type CommitFiles, type Entry, LINK, partsOf, unfit } from '../lib/git/commit-files.ts'
 import type { NamedPath } from './compose-paths.ts'
-import type { GitCopy } from '../git/git-copy.ts'
+import type { GitCopy } from '../lib/git/git-copy.ts'
 import { fetchLargeFiles } from './large-files.ts'
 import { PLACEHOLDERS } from './own-folders.ts'
 

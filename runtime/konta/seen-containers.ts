@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
-import { reasonOf, runCommand } from '../ports/node/run-command.ts'
+import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 
 const PROJECT = 'com.docker.compose.project'
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { testWithout } from '../../simulations/kit/test-with.ts'
-import type { AppReport } from '../links/protocol.ts'
-import { type CommandResult, runCommand } from '../ports/node/run-command.ts'
+import type { AppReport } from '../network/links/protocol.ts'
+import { type CommandResult, runCommand } from '../lib/ports/node/run-command.ts'
 
 /** Of one static program, so that no image has to be pulled: `busybox-static` of Debian. */
 export const IMAGE = 'konta-test:1'

@@ -1,4 +1,4 @@
-import type { NoticeForm } from '../webhooks/notice-body.ts'
+import type { NoticeForm } from '../monitoring/notifications/notice-body.ts'
 
 /** `konta.yaml`, read and checked. */
 export interface KontaSettings {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { claimDirectory } from '../ports/node/claim-directory.ts'
+import { claimDirectory } from '../lib/ports/node/claim-directory.ts'
 import { type AppState, type KontaState, NEW_APP } from './state.ts'
 
 /** The state as it was written last; a new one where there is none. A damaged one is told, never begun anew. */

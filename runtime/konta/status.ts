@@ -1,5 +1,5 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { AppReport } from '../links/protocol.ts'
+import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
 import { driftOf } from './plan-pass.ts'
 import type { SeenContainer } from './seen-containers.ts'

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { AppAction } from '../links/protocol.ts'
+import type { AppAction } from '../network/links/protocol.ts'
 import { readState, withClaim, writeState, writeWhole } from './state-file.ts'
 import type { AppState, KontaState, Release } from './state.ts'
 

@@ -1,6 +1,6 @@
 import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { SeededRandom } from '../ports/seeded-random.ts'
+import { SeededRandom } from '../lib/ports/seeded-random.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { kontaServer, testWithDocker } from './server.test.kit.ts'
 

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import { runCommand } from '../ports/node/run-command.ts'
+import { runCommand } from '../lib/ports/node/run-command.ts'
 import { hasEndedWell, isOurService, type SeenContainer } from './seen-containers.ts'
 import type { Release, Traits } from './state.ts'
 

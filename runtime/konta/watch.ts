@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type Delivery, deliveryOf } from '../git/push-hook.ts'
+import { type Delivery, deliveryOf } from '../lib/git/push-hook.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
 

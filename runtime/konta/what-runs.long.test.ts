@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava'
 import { freePort } from '../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { testWithout } from '../../simulations/kit/test-with.ts'
-import { runCommand } from '../ports/node/run-command.ts'
+import { runCommand } from '../lib/ports/node/run-command.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
 /** The exit codes that konta promises. */

@@ -3,16 +3,16 @@ import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:p
 import { ENGINES } from '../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
-import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../kinds/offer/offer.ts'
-import type { ManifestSource } from '../manifest/manifest-document.ts'
-import { readDocuments } from '../manifest/read-documents.ts'
-import { packedMode } from '../module-files/file-modes.ts'
+import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../core/kinds/offer/offer.ts'
+import type { ManifestSource } from '../core/manifest/manifest-document.ts'
+import { readDocuments } from '../core/manifest/read-documents.ts'
+import { packedMode } from '../lib/module-files/file-modes.ts'
 import {
   modulesCalledBy,
   pathsReadBy,
   TERRAFORM_FILE,
   terraformFilesIn,
-} from '../module-files/terraform-text.ts'
+} from '../lib/module-files/terraform-text.ts'
 
 /** History, downloaded providers, and states, which hold secrets. */
 const LEFT_OUT = /^\.git$|^\.terraform$|\.tfstate/

@@ -3,9 +3,9 @@ import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { join, posix, relative, sep } from 'node:path'
 import { ENGINES } from '../../actors/vocabulary/engine-plan.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { decodeText } from '../manifest/decode-text.ts'
-import { refuseTooManyBytes } from '../manifest/manifest-bounds.ts'
-import type { ManifestSource } from '../manifest/manifest-document.ts'
+import { decodeText } from '../core/manifest/decode-text.ts'
+import { refuseTooManyBytes } from '../core/manifest/manifest-bounds.ts'
+import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import { isWithin, withModules } from './offer-modules.ts'
 
 /** Of all below the `path` of one source. */

@@ -1,4 +1,4 @@
-import type { JobView } from '../../runtime/control/views.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CentralsCluster } from '../end-to-end/centrals-cluster.ts'
 import { needSystemProgram } from '../kit/system-program.ts'
 import { testWith } from '../kit/test-with.ts'

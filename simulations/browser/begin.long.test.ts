@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core'
-import { manifests } from '../../runtime/governance/central.test.kit.ts'
+import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { paste } from '../kit/paste-line.ts'
 import { testWith } from '../kit/test-with.ts'
 import { Person } from './browse.ts'

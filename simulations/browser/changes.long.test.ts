@@ -1,5 +1,5 @@
-import type { HistoryView, Page } from '../../runtime/control/views.ts'
-import { manifests } from '../../runtime/governance/central.test.kit.ts'
+import type { HistoryView, Page } from '../../runtime/core/contract/views.ts'
+import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { testWith } from '../kit/test-with.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'

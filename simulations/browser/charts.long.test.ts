@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import type { RecordsView } from '../../runtime/control/record-views.ts'
+import type { RecordsView } from '../../runtime/core/contract/record-views.ts'
 import { testWith } from '../kit/test-with.ts'
 import { openBrowser, Person } from './browse.ts'
 import { startFleet } from './fleet.ts'

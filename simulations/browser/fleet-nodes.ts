@@ -3,10 +3,10 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { GroupReport, ProgressPhase } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { decodeToken, type Token } from '../../actors/vocabulary/token.ts'
-import { groupWishOf, shareOf } from '../../runtime/central/link-host/desire-of.ts'
-import { livenessInput, redeemInput, reportInput } from '../../runtime/central/link-host/inputs.ts'
-import { inputOf } from '../../runtime/engine/input-of.ts'
-import type { Leader } from '../../runtime/engine/leader.ts'
+import { groupWishOf, shareOf } from '../../runtime/server/central/link-host/desire-of.ts'
+import { livenessInput, redeemInput, reportInput } from '../../runtime/server/central/link-host/inputs.ts'
+import { inputOf } from '../../runtime/core/leader/input-of.ts'
+import type { Leader } from '../../runtime/core/leader/leader.ts'
 
 const ZONES = ['eu-1', 'eu-2', 'us-1', 'us-2', 'ap-1', 'ap-2'] as const
 /** What the program of a node says when it refuses. */

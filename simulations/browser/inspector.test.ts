@@ -1,4 +1,4 @@
-import type { JobView } from '../../runtime/control/views.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { testWith } from '../kit/test-with.ts'

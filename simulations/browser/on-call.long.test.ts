@@ -1,5 +1,5 @@
 import type { Locator, Page } from 'playwright-core'
-import type { GroupView } from '../../runtime/control/views.ts'
+import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { paste } from '../kit/paste-line.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { testWith } from '../kit/test-with.ts'

@@ -1,5 +1,5 @@
-import type { NeedsView } from '../../runtime/control/overview-views.ts'
-import { governed } from '../../runtime/governance/central.test.kit.ts'
+import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
+import { governed } from '../../runtime/core/governance/central.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { testWith } from '../kit/test-with.ts'

@@ -1,4 +1,4 @@
-import { manifests } from '../../runtime/governance/central.test.kit.ts'
+import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { testWith } from '../kit/test-with.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'
 

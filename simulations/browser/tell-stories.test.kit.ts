@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import type { Page } from 'playwright-core'
-import { type Ask, governed } from '../../runtime/governance/central.test.kit.ts'
+import { type Ask, governed } from '../../runtime/core/governance/central.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 interface Admin {

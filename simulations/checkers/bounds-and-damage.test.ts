@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KernelState } from '../../runtime/kernel/kernel-state.ts'
+import { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { beyondBounds, noDamageUsed, wholeChain } from './bounds-and-damage.ts'
 import { CLAIM, evidenceOf, journalOf } from './evidence.test.kit.ts'
 

@@ -1,11 +1,11 @@
 import { RECEIPTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
 import { JOBS_KEPT_MAX } from '../../actors/job/chart.ts'
 import { ROLLOUTS_KEPT_MAX } from '../../actors/rollout/chart.ts'
-import { JOBS_OPEN_MAX } from '../../runtime/engine/routes/declare.ts'
-import { TOKENS_MAX } from '../../runtime/engine/routes/tokens.ts'
+import { JOBS_OPEN_MAX } from '../../runtime/core/leader/commands/declare.ts'
+import { TOKENS_MAX } from '../../runtime/core/leader/commands/tokens.ts'
 import { GENESIS, linkProblem } from '../../runtime/journal/record-hash.ts'
-import { OUTBOX_MAX } from '../../runtime/kernel/fold.ts'
-import type { StateView } from '../../runtime/kernel/kernel-state.ts'
+import { OUTBOX_MAX } from '../../runtime/core/kernel/fold.ts'
+import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
 /** Promise 12: each record follows from the one before. */

@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import type { JobView } from '../../runtime/control/views.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Checkpoint, JournalRecord } from '../../runtime/journal/journal.ts'
 import type { CentralReply } from '../cluster/central-log.ts'
 import type { Cluster, Fallback } from '../cluster/cluster.ts'

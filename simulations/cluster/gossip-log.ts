@@ -1,10 +1,10 @@
-import type { MemberEvent, Output } from '../../runtime/gossip/core/step.ts'
-import type { Member } from '../../runtime/gossip/core/member.ts'
-import type { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
+import type { MemberEvent, Output } from '../../runtime/network/gossip/core/step.ts'
+import type { Member } from '../../runtime/network/gossip/core/member.ts'
+import type { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
 import type { Program, ProgramLife } from '../world/program.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
-import type { Update } from '../../runtime/gossip/core/messages.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
+import type { Update } from '../../runtime/network/gossip/core/messages.ts'
 
 /** A member of gossip in one life of its program, as the simulator sees it from outside. */
 export interface MemberLife {

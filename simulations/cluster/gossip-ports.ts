@@ -1,10 +1,13 @@
 import type { StartGossipHost } from '../../agent/membership/gossip-host.ts'
-import { CentralMember } from '../../runtime/central/membership/central-member.ts'
-import type { MemberBoot } from '../../runtime/central/compose-options.ts'
-import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
-import type { PresetName } from '../../runtime/gossip/core/config.ts'
-import { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
-import { createMemberIdentity, type MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
+import { CentralMember } from '../../runtime/server/central/membership/central-member.ts'
+import type { MemberBoot } from '../../runtime/server/central/compose-options.ts'
+import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
+import { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
+import {
+  createMemberIdentity,
+  type MemberIdentity,
+} from '../../runtime/network/gossip/wire/member-identity.ts'
 import type { Network } from '../world/network.ts'
 import type { Program } from '../world/program.ts'
 import { createSimulatedSockets } from '../world/simulated-gossip.ts'

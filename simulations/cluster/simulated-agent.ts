@@ -1,6 +1,6 @@
 import { type RunningAgent, startAgent } from '../../agent/agent.ts'
-import { createDisk } from '../../runtime/ports/disk-on-files.ts'
-import type { PublicKey } from '../../runtime/links/link.ts'
+import { createDisk } from '../../runtime/lib/ports/disk-on-files.ts'
+import type { PublicKey } from '../../runtime/network/links/link.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'
 import { Program } from '../world/program.ts'

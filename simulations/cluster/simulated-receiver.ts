@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto'
-import { DELIVERY_HEADER, type PostDelivery } from '../../runtime/webhooks/delivery.ts'
-import { type Webhook, webhookOf } from '../../runtime/webhooks/webhook.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { DELIVERY_HEADER, type PostDelivery } from '../../runtime/lib/webhook/delivery.ts'
+import { type Webhook, webhookOf } from '../../runtime/lib/webhook/webhook.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'
 import type { Program } from '../world/program.ts'
-import type { StepExecutor } from '../../runtime/engine/step-runner.ts'
+import type { StepExecutor } from '../../runtime/core/leader/step-runner.ts'
 
 /**
  * How the receiver of webhooks behaves: it takes what comes, refuses it, takes it without a word (so that nobody

@@ -1,5 +1,5 @@
-import { decodeCentralMessage } from '../../runtime/links/link-codec.ts'
-import type { KeyPair, Link, LinkHandler } from '../../runtime/links/link.ts'
+import { decodeCentralMessage } from '../../runtime/network/links/link-codec.ts'
+import type { KeyPair, Link, LinkHandler } from '../../runtime/network/links/link.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'

@@ -1,5 +1,5 @@
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
-import type { PresetName } from '../../runtime/gossip/core/config.ts'
+import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 
 /** A group of a simulated cluster and how it decides. */
 export interface GroupPlan {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { SqliteJournal } from '../../runtime/journal/sqlite-journal.ts'
 import { verifyJournal } from '../../runtime/journal/verify-journal.ts'
-import { decodeInputs, decodeOutputs } from '../../runtime/kernel/record-codec.ts'
+import { decodeInputs, decodeOutputs } from '../../runtime/core/kernel/record-codec.ts'
 
 export interface JournalFindings {
   readonly records: number

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { AuditView, JobView, RevisionView } from '../../runtime/control/views.ts'
+import type { AuditView, JobView, RevisionView } from '../../runtime/core/contract/views.ts'
 import type { CrashCluster, Reader } from './crash-cluster.ts'
 
 /**

@@ -1,6 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import type { EffectiveView, GroupNodeView, GroupView, JobView, Page } from '../../runtime/control/views.ts'
+import type {
+  EffectiveView,
+  GroupNodeView,
+  GroupView,
+  JobView,
+  Page,
+} from '../../runtime/core/contract/views.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 
 /** A central may stand still for long before it is killed: a request that hangs must not hang the test. */

@@ -1,5 +1,5 @@
-import type { FaultPoint } from '../../runtime/ports/fault-points.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import { checkPromises } from './check-promises.ts'
 import { type CrashCluster, manifest } from './crash-cluster.ts'
 import type { Armed, Member } from './member.ts'

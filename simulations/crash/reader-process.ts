@@ -2,7 +2,7 @@ import { openSync, writeSync } from 'node:fs'
 import process from 'node:process'
 import type { Change, Snapshot } from '../../agent/sdk/snapshot.ts'
 import { connectClient } from '../../agent/sdk/connect.ts'
-import { createEnvFaults } from '../../runtime/ports/node/env-faults.ts'
+import { createEnvFaults } from '../../runtime/lib/ports/node/env-faults.ts'
 import type { Sighting } from './sighting.ts'
 
 /** The key whose value tells readers how to take a change: `VERB`, or `VERB PROCESS` for one of them. */

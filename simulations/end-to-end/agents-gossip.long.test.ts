@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import type { NodeView } from '../../runtime/control/views.ts'
+import type { NodeView } from '../../runtime/core/contract/views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { manifest } from '../crash/crash-cluster.ts'
 import type { ChildProgram } from '../kit/child-program.ts'

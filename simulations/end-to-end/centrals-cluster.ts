@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CentralView } from '../../runtime/control/fleet-views.ts'
+import type { CentralView } from '../../runtime/core/contract/fleet-views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { konorArgs, Member } from '../crash/member.ts'
 import { freePort } from '../kit/free-port.ts'
@@ -9,7 +9,7 @@ import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
 import { tempDir } from '../kit/temp-dir.ts'
-import type { Random } from '../../runtime/ports/random.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { ChildProgram } from '../kit/child-program.ts'
 
 const COUNT = 3

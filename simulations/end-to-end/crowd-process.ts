@@ -1,7 +1,7 @@
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 
 /** Connections that may be on their way at once, so that the listener's backlog is not the bound that is met. */
 const OPENING_MAX = 100

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CentralView } from '../../runtime/control/fleet-views.ts'
+import type { CentralView } from '../../runtime/core/contract/fleet-views.ts'
 import { testWith } from '../kit/test-with.ts'
 import { CentralsCluster } from './centrals-cluster.ts'
 

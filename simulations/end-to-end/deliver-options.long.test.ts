@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { SyncView } from '../../runtime/control/source-views.ts'
+import type { SyncView } from '../../runtime/core/contract/source-views.ts'
 import { type KubernetesApi, missingForKubernetes } from '../kit/kubernetes-api.ts'
 import { testWithout } from '../kit/test-with.ts'
 import { CHART, FILE, HOME, NAME, startArgoCluster, startDelivery } from './deliver.test.kit.ts'

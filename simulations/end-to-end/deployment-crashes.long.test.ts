@@ -2,7 +2,7 @@ import process from 'node:process'
 import { setTimeout } from 'node:timers/promises'
 import test from 'ava'
 import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { testWithout } from '../kit/test-with.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
-import type { AlertView } from '../../runtime/control/analytics-views.ts'
+import type { AlertView } from '../../runtime/core/contract/analytics-views.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 

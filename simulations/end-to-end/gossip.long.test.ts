@@ -1,9 +1,9 @@
 import test from 'ava'
 import { decodeToken } from '../../actors/vocabulary/token.ts'
-import { keyPairOf, TestAgent } from '../../runtime/central/link-host/link-host.test.kit.ts'
-import type { GossipView } from '../../runtime/control/fleet-views.ts'
-import type { NodeView } from '../../runtime/control/views.ts'
-import { createTcpTransport } from '../../runtime/links/tcp-link.ts'
+import { keyPairOf, TestAgent } from '../../runtime/server/central/link-host/link-host.test.kit.ts'
+import type { GossipView } from '../../runtime/core/contract/fleet-views.ts'
+import type { NodeView } from '../../runtime/core/contract/views.ts'
+import { createTcpTransport } from '../../runtime/network/links/tcp-link.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
-import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
-import type { DependenciesView, QuotaView } from '../../runtime/control/platform-views.ts'
-import type { JobView } from '../../runtime/control/views.ts'
+import type { DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
+import type { DependenciesView, QuotaView } from '../../runtime/core/contract/platform-views.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import { testWithout } from '../kit/test-with.ts'
 import { filesWith, startPlatform } from './platform.test.kit.ts'
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import type { HealthView } from '../../runtime/control/reads.ts'
+import type { HealthView } from '../../runtime/core/contract/reads.ts'
 import { onlyUser, permissionsOfGuide, withoutPermission } from '../kit/nats-permissions.ts'
 import { startNats } from '../kit/nats-servers.ts'
 import { pollUntil } from '../kit/poll-until.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import test from 'ava'
-import type { Page, TokenView } from '../../runtime/control/views.ts'
+import type { Page, TokenView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { konorArgs, Member } from '../crash/member.ts'
 import { pollUntil } from '../kit/poll-until.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { EnginePlanView } from '../../runtime/control/deployment-views.ts'
+import type { EnginePlanView } from '../../runtime/core/contract/deployment-views.ts'
 import { startPlatform } from './platform.test.kit.ts'
 
 const spec = { expression: 'plan.replace == 0', message: 'Nothing is replaced here.' }

@@ -1,7 +1,7 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import type { JobView, RevisionView } from '../../runtime/control/views.ts'
+import type { JobView, RevisionView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { journalDirectory, placeJournal } from '../kit/test-journal.ts'

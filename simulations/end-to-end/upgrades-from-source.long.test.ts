@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
-import type { NeedsView } from '../../runtime/control/overview-views.ts'
-import type { UpgradeView } from '../../runtime/control/upgrade-views.ts'
+import type { DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
+import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
+import type { UpgradeView } from '../../runtime/core/contract/upgrade-views.ts'
 import { startPlatform } from './platform.test.kit.ts'
 
 const CATALOG = `apiVersion: konorkestra/v1

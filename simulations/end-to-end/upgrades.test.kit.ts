@@ -1,7 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import type { UpgradeView } from '../../runtime/control/upgrade-views.ts'
+import type { UpgradeView } from '../../runtime/core/contract/upgrade-views.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { startPlatform } from './platform.test.kit.ts'
 

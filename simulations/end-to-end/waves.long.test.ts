@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupView } from '../../runtime/control/views.ts'
+import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { DeploymentsView, DeploymentView } from '../../runtime/control/deployment-views.ts'
-import type { JobView } from '../../runtime/control/views.ts'
+import type { DeploymentsView, DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import { HELD, NAMED, routesThatTell } from './walk-routes.test.kit.ts'
 import { startPlatform } from './platform.test.kit.ts'
 

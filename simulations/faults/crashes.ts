@@ -1,4 +1,4 @@
-import { FAULT_POINTS, type FaultPoint } from '../../runtime/ports/fault-points.ts'
+import { FAULT_POINTS, type FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
 import { type Recipes, seconds } from './recipe.ts'
 
 const POINTS_OF = {

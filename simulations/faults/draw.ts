@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { centralNames } from '../cluster/centrals.ts'
 import type { NodePlan, Topology } from '../cluster/topology.ts'
 

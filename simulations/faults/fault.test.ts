@@ -1,5 +1,5 @@
 import test from 'ava'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 import { describeFault, drawFaults, FAULT_KINDS } from './fault.ts'
 

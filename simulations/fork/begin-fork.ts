@@ -3,7 +3,7 @@ import { emptyRecord, type GroupRecord, type HeldGeneration } from '../../agent/
 import { openAgentStore } from '../../agent/store/agent-store.ts'
 import type { NodeState } from '../../agent/store/node-state.ts'
 import { SEQS_PER_BOOT } from '../../agent/central-link/central-link.ts'
-import { createDisk } from '../../runtime/ports/disk-on-files.ts'
+import { createDisk } from '../../runtime/lib/ports/disk-on-files.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { DATA_DIR, SimulatedAgent } from '../cluster/simulated-agent.ts'
 import type { Machine } from '../world/machine.ts'

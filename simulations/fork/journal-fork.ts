@@ -2,9 +2,9 @@ import { isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint, Journal, JournalRecord } from '../../runtime/journal/journal.ts'
-import type { KernelState } from '../../runtime/kernel/kernel-state.ts'
-import { ForkedDisk, ForkedJournal } from '../../runtime/replay/forked-journal.ts'
-import { stateAt } from '../../runtime/replay/open-replay.ts'
+import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
+import { ForkedDisk, ForkedJournal } from '../../runtime/core/replay/forked-journal.ts'
+import { stateAt } from '../../runtime/core/replay/open-replay.ts'
 import type { JournalStore } from '../world/simulated-journal.ts'
 
 /** Records of a journal that a simulation can go on from: all of them are held in memory, and judged in each run. */

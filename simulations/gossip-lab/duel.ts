@@ -1,4 +1,4 @@
-import type { PresetName } from '../../runtime/gossip/core/config.ts'
+import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { needSystemProgram } from '../kit/system-program.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
 import { fillPack, type KillRound, killOnce } from './kill-rounds.ts'

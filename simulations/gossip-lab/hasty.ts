@@ -1,4 +1,4 @@
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
+import type { GossipConfig } from '../../runtime/network/gossip/core/config.ts'
 
 /** What makes `fast` quick enough for a test: half its times, and views compared and partitions healed at once. */
 export const HASTY: Partial<GossipConfig> = {

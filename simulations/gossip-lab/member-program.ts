@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline'
-import type { Member } from '../../runtime/gossip/core/member.ts'
-import { PRESETS } from '../../runtime/gossip/core/config.ts'
-import type { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
+import type { Member } from '../../runtime/network/gossip/core/member.ts'
+import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
+import type { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
 import { labKey, startHostedMember } from './hosted-member.ts'
 import type { Command, ProcessBoot, Report } from './member-words.ts'
 

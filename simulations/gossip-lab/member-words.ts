@@ -1,7 +1,7 @@
-import type { GossipConfig, PresetName } from '../../runtime/gossip/core/config.ts'
-import type { MemberAddress, MemberId } from '../../runtime/gossip/core/messages.ts'
-import type { Rotation } from '../../runtime/gossip/wire/keyring.ts'
-import type { HostStats } from '../../runtime/gossip/udp/udp-host.ts'
+import type { GossipConfig, PresetName } from '../../runtime/network/gossip/core/config.ts'
+import type { MemberAddress, MemberId } from '../../runtime/network/gossip/core/messages.ts'
+import type { Rotation } from '../../runtime/network/gossip/wire/keyring.ts'
+import type { HostStats } from '../../runtime/network/gossip/udp/udp-host.ts'
 
 /** How a process of members is started: the words on its command line, as JSON. */
 export interface ProcessBoot {

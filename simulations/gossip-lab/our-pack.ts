@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url'
-import type { GossipConfig, PresetName } from '../../runtime/gossip/core/config.ts'
+import type { GossipConfig, PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { ChildProgram } from '../kit/child-program.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'

@@ -1,5 +1,5 @@
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import { type GossipConfig, PRESETS } from '../../runtime/gossip/core/config.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import { type GossipConfig, PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import { Network } from './network.ts'
 import { addressOf, type OurMessage, OurParticipant, simulatedSeal } from './our-participant.ts'
 import { World } from './world.ts'

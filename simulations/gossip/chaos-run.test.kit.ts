@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { type GossipConfig, PRESETS } from '../../runtime/gossip/core/config.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { type GossipConfig, PRESETS } from '../../runtime/network/gossip/core/config.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { Invariants } from './invariants.test.kit.ts'
 import { Network } from './network.ts'
 import { addressOf, idOf, type OurMessage, OurParticipant, simulatedSeal } from './our-participant.ts'

@@ -1,12 +1,12 @@
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
+import type { GossipConfig } from '../../runtime/network/gossip/core/config.ts'
 import { type Traffic, World } from './world.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type MemberlistConfig } from './memberlist/memberlist-config.ts'
 import type { MemberlistMessage } from './memberlist/memberlist-message.ts'
 import { MemberlistParticipant } from './memberlist/memberlist-participant.ts'
 import { Network, type NetworkOptions } from './network.ts'
 import { idOf, type OurMessage, OurParticipant, sharedBase, simulatedSeal } from './our-participant.ts'
-import type { TableBase } from '../../runtime/gossip/core/member-table.ts'
+import type { TableBase } from '../../runtime/network/gossip/core/member-table.ts'
 
 /** Something that one member came to believe of another. */
 export type Belief = 'alive' | 'suspect' | 'dead' | 'updated'

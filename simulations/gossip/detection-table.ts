@@ -1,6 +1,6 @@
-import { PRESETS, type PresetName } from '../../runtime/gossip/core/config.ts'
+import { PRESETS, type PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { mean, quantile } from '../kit/statistics.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { createCluster, type Protocol } from './cluster.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'
 import type { NetworkOptions } from './network.ts'

@@ -1,8 +1,12 @@
-import type { Input, MemberEvent, StepResult } from '../../runtime/gossip/core/step.ts'
-import type { Member } from '../../runtime/gossip/core/member.ts'
-import { compareLives, type Life, type MemberRecord } from '../../runtime/gossip/core/member-record.ts'
-import type { Update } from '../../runtime/gossip/core/messages.ts'
-import { PRESETS, suspicionMinMs } from '../../runtime/gossip/core/config.ts'
+import type { Input, MemberEvent, StepResult } from '../../runtime/network/gossip/core/step.ts'
+import type { Member } from '../../runtime/network/gossip/core/member.ts'
+import {
+  compareLives,
+  type Life,
+  type MemberRecord,
+} from '../../runtime/network/gossip/core/member-record.ts'
+import type { Update } from '../../runtime/network/gossip/core/messages.ts'
+import { PRESETS, suspicionMinMs } from '../../runtime/network/gossip/core/config.ts'
 
 interface Seen {
   readonly records: Map<string, MemberRecord>

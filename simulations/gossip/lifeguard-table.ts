@@ -1,5 +1,5 @@
 import { quantile } from '../kit/statistics.ts'
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { createCluster, type Protocol } from './cluster.ts'
 import { ours } from './detection-table.ts'
 import { LIFEGUARD, PLAIN_SWIM } from './memberlist/memberlist-config.ts'

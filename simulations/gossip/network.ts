@@ -1,4 +1,4 @@
-import type { GossipRandom } from '../../runtime/gossip/core/config.ts'
+import type { GossipRandom } from '../../runtime/network/gossip/core/config.ts'
 
 /** What the network does to datagrams. Streams repeat what is lost and take longer; partitions cut both. */
 export interface NetworkOptions {

@@ -1,7 +1,7 @@
-import type { GossipConfig, GossipRandom } from '../../runtime/gossip/core/config.ts'
-import type { Input, MemberEvent, StepResult } from '../../runtime/gossip/core/step.ts'
-import { createMember, type Member } from '../../runtime/gossip/core/member.ts'
-import { TableBase } from '../../runtime/gossip/core/member-table.ts'
+import type { GossipConfig, GossipRandom } from '../../runtime/network/gossip/core/config.ts'
+import type { Input, MemberEvent, StepResult } from '../../runtime/network/gossip/core/step.ts'
+import { createMember, type Member } from '../../runtime/network/gossip/core/member.ts'
+import { TableBase } from '../../runtime/network/gossip/core/member-table.ts'
 import {
   DATAGRAM_BYTES_MAX,
   type MemberAddress,
@@ -9,8 +9,8 @@ import {
   type Message,
   type RecordSeal,
   type Sender,
-} from '../../runtime/gossip/core/messages.ts'
-import { messageSizeBytes } from '../../runtime/gossip/core/message-size.ts'
+} from '../../runtime/network/gossip/core/messages.ts'
+import { messageSizeBytes } from '../../runtime/network/gossip/core/message-size.ts'
 import { onGrid } from './network.ts'
 import type { Participant, Wire } from './world.ts'
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { PRESETS } from '../../runtime/gossip/core/config.ts'
+import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import { assemble, isWhole } from './assembled.test.kit.ts'
 import { createCluster } from './cluster.ts'
 import { ours } from './detection-table.ts'

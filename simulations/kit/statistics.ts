@@ -1,4 +1,4 @@
-import { quantileOf } from '../../runtime/rehearsals/tally.ts'
+import { quantileOf } from '../../runtime/core/rehearsals/tally.ts'
 
 /** The value that `fraction` of the values do not exceed, by nearest rank as in the product's reports; NaN of none. */
 export function quantile(values: Iterable<number>, fraction: number): number {

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { newClusterKey } from '../../runtime/central/keys/cluster-keys.ts'
-import { nodeRandom } from '../../runtime/ports/node/node-random.ts'
+import { newClusterKey } from '../../runtime/server/central/keys/cluster-keys.ts'
+import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 
 /** `KONOR_TEST_JOURNAL=nats://HOST:PORT`: the centrals of all tests keep their journals there, and not in files. */
 const URL_VARIABLE = 'KONOR_TEST_JOURNAL'

@@ -1,5 +1,5 @@
-import type { FaultProfile, Strike } from '../../runtime/rehearsals/rehearsal-spec.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { FaultProfile, Strike } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 
 /** What goes wrong in a rehearsal, decided before the run begins. */
 export type Mishap = { readonly atMs: number } & (

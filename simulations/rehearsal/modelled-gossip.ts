@@ -1,7 +1,11 @@
-import type { MemberOfNode } from '../../runtime/central/membership/link-membership.ts'
-import { confirmationsAmong, type GossipConfig, suspicionMinMs } from '../../runtime/gossip/core/config.ts'
-import { Suspicion } from '../../runtime/gossip/core/suspicion.ts'
-import type { CancelTimer } from '../../runtime/ports/clock.ts'
+import type { MemberOfNode } from '../../runtime/server/central/membership/link-membership.ts'
+import {
+  confirmationsAmong,
+  type GossipConfig,
+  suspicionMinMs,
+} from '../../runtime/network/gossip/core/config.ts'
+import { Suspicion } from '../../runtime/network/gossip/core/suspicion.ts'
+import type { CancelTimer } from '../../runtime/lib/ports/clock.ts'
 import type { Program } from '../world/program.ts'
 
 export interface ModelledGossipOptions {

@@ -1,7 +1,7 @@
-import { decodeCentralMessage } from '../../runtime/links/link-codec.ts'
-import type { Link } from '../../runtime/links/link.ts'
-import type { DesireReceiver } from '../../runtime/central/link-host/desire-feed.ts'
-import type { Watched } from '../../runtime/central/link-host/liveness-monitor.ts'
+import { decodeCentralMessage } from '../../runtime/network/links/link-codec.ts'
+import type { Link } from '../../runtime/network/links/link.ts'
+import type { DesireReceiver } from '../../runtime/server/central/link-host/desire-feed.ts'
+import type { Watched } from '../../runtime/server/central/link-host/liveness-monitor.ts'
 import type { ModelledNode } from './modelled-node.ts'
 
 const KEY = new Uint8Array(32)

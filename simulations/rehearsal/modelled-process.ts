@@ -5,10 +5,10 @@ import { ClientCore } from '../../agent/sdk/client-core.ts'
 import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import type { LoopStrike } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import type { LoopStrike } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { World } from '../world/world.ts'
-import { type Backoff, backoffMs } from '../../runtime/ports/backoff.ts'
+import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
 
 /** An exponential distribution has its 99th percentile at so many means. */
 const MEANS_AT_P99 = Math.log(100)

@@ -1,14 +1,14 @@
 import test from 'ava'
 import { SETTLE_MS } from '../../agent/sdk/connect.ts'
-import { gossipDetectionBoundMs } from '../../runtime/central/membership/detection-bound.ts'
-import { type PresetName, PRESETS } from '../../runtime/gossip/core/config.ts'
-import type { RehearsalOutcome } from '../../runtime/rehearsals/rehearsal-outcome.ts'
+import { gossipDetectionBoundMs } from '../../runtime/server/central/membership/detection-bound.ts'
+import { type PresetName, PRESETS } from '../../runtime/network/gossip/core/config.ts'
+import type { RehearsalOutcome } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import type {
   PolicyShape,
   RehearsalSpec,
   RehearsalTopology,
   Strike,
-} from '../../runtime/rehearsals/rehearsal-spec.ts'
+} from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import { buildBaseCluster } from './base-cluster.ts'
 import { rehearse, storyLine } from './rehearse.ts'
 

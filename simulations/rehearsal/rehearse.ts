@@ -1,12 +1,15 @@
 import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.ts'
-import { waveText } from '../../runtime/control/wave-text.ts'
-import { awaitsPromotion } from '../../runtime/engine/awaits-person.ts'
-import type { Folded } from '../../runtime/engine/leader.ts'
-import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
-import { PRESETS } from '../../runtime/gossip/core/config.ts'
-import { ForkedDisk } from '../../runtime/replay/forked-journal.ts'
-import { type RehearsalOutcome, STORY_LINES_KEPT_MAX } from '../../runtime/rehearsals/rehearsal-outcome.ts'
-import { isLoop, type RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import { waveText } from '../../runtime/core/contract/wave-text.ts'
+import { awaitsPromotion } from '../../runtime/core/leader/awaits-person.ts'
+import type { Folded } from '../../runtime/core/leader/leader.ts'
+import { prepareApply } from '../../runtime/core/leader/prepare-apply.ts'
+import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
+import { ForkedDisk } from '../../runtime/core/replay/forked-journal.ts'
+import {
+  type RehearsalOutcome,
+  STORY_LINES_KEPT_MAX,
+} from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
+import { isLoop, type RehearsalSpec } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { World } from '../world/world.ts'

@@ -1,8 +1,8 @@
-import type { Folded } from '../../runtime/engine/leader.ts'
-import { groupNamed } from '../../runtime/engine/lookups.ts'
-import { contextOf } from '../../runtime/kernel/actor-record.ts'
-import type { StateView } from '../../runtime/kernel/kernel-state.ts'
-import type { RehearsalEnd, Rejection } from '../../runtime/rehearsals/rehearsal-outcome.ts'
+import type { Folded } from '../../runtime/core/leader/leader.ts'
+import { groupNamed } from '../../runtime/core/leader/lookups.ts'
+import { contextOf } from '../../runtime/core/kernel/actor-record.ts'
+import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
+import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { namesOf } from './mishap.ts'
 
 /** Refusals of one revision that are kept by name. */

@@ -1,9 +1,9 @@
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView } from '../../runtime/control/views.ts'
+import type { GroupNodeView, GroupView } from '../../runtime/core/contract/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
-import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
+import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import type { MemberLife } from '../cluster/gossip-log.ts'
 
 /**

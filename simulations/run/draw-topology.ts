@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 import { POLICY_CHOICES, type PolicyChoice, type SimulationOptions } from './simulation-options.ts'
 

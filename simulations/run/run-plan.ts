@@ -1,4 +1,4 @@
-import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 import { drawFaults, type Fault } from '../faults/fault.ts'
 import type { Origin } from '../fork/begin-fork.ts'

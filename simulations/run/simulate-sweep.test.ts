@@ -1,5 +1,5 @@
 import test from 'ava'
-import { Sweep } from '../verbs/simulate/run-simulate.ts'
+import { Sweep } from '../commands/simulate/run-simulate.ts'
 import { summaryOf } from './run-summary.ts'
 import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'

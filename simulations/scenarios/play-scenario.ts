@@ -1,6 +1,6 @@
 import { simulate, type SimulationResult } from '../run/simulate.ts'
 import { optionsOfSeed } from '../run/simulation-options.ts'
-import { renderStory } from '../story/render-story.ts'
+import { renderStory } from '../trace/render-story.ts'
 import type { StoryLine } from '../world/story.ts'
 import { planOf, type Scenario } from './scenario.ts'
 

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 /** One import of a file: another file of the project, by its path from the root, or a package. */
 export interface Import {
   readonly kind: 'file' | 'package' | 'builtin'
-  /** `runtime/ports/clock.ts`, `fast-check`, `@fastify/swagger`, `node:fs/promises`. */
+  /** `runtime/lib/ports/clock.ts`, `fast-check`, `@fastify/swagger`, `node:fs/promises`. */
   readonly target: string
   /** True when it is gone after compilation. */
   readonly typeOnly: boolean

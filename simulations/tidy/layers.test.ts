@@ -53,7 +53,13 @@ test('folders side by side in runtime and agent form no cycle, at any depth', t 
 })
 
 test('an agent loads nothing of central, not even through others', t => {
-  const central = ['runtime/central', 'runtime/engine', 'runtime/kernel', 'runtime/journal', 'runtime/api']
+  const central = [
+    'runtime/server/central',
+    'runtime/core/leader',
+    'runtime/core/kernel',
+    'runtime/journal',
+    'runtime/server/api',
+  ]
   expectNone(
     t,
     'An agent must start and serve without these:',
@@ -62,7 +68,13 @@ test('an agent loads nothing of central, not even through others', t => {
 })
 
 test('the client loads nothing of central and no package, not even through others', t => {
-  const central = ['runtime/central', 'runtime/engine', 'runtime/kernel', 'runtime/journal', 'runtime/api']
+  const central = [
+    'runtime/server/central',
+    'runtime/core/leader',
+    'runtime/core/kernel',
+    'runtime/journal',
+    'runtime/server/api',
+  ]
   const packages = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })
   expectNone(
     t,
@@ -75,21 +87,21 @@ test('each layer refuses what lies above it', t => {
   const refused: readonly (readonly [path: string, specifier: string])[] = [
     ['actors/vocabulary/a.ts', '../job/machine.ts'],
     ['actors/job/a.ts', '../rollout/machine.ts'],
-    ['actors/job/a.ts', '../../runtime/ports/clock.ts'],
+    ['actors/job/a.ts', '../../runtime/lib/ports/clock.ts'],
     ['actors/job/a.ts', 'xstate'],
-    ['policies/strong/a.ts', '../../runtime/kernel/fold.ts'],
-    ['runtime/ports/a.ts', '../kernel/fold.ts'],
-    ['runtime/engine/a.ts', '../../agent/store/store.ts'],
-    ['runtime/engine/a.ts', '../../simulations/kit/poll-until.ts'],
-    ['runtime/engine/a.ts', './dispatcher.test.ts'],
-    ['runtime/engine/a.ts', '../journal/conformance.ts'],
-    ['runtime/engine/a.ts', 'fastify'],
-    ['runtime/manifest/a.ts', 'fast-check'],
-    ['agent/store/a.ts', '../../runtime/central/central.ts'],
+    ['policies/strong/a.ts', '../../runtime/core/kernel/fold.ts'],
+    ['runtime/lib/ports/a.ts', '../kernel/fold.ts'],
+    ['runtime/core/leader/a.ts', '../../agent/store/store.ts'],
+    ['runtime/core/leader/a.ts', '../../simulations/kit/poll-until.ts'],
+    ['runtime/core/leader/a.ts', './dispatcher.test.ts'],
+    ['runtime/core/leader/a.ts', '../journal/conformance.ts'],
+    ['runtime/core/leader/a.ts', 'fastify'],
+    ['runtime/core/manifest/a.ts', 'fast-check'],
+    ['agent/store/a.ts', '../../runtime/server/central/central.ts'],
     ['agent/store/a.ts', '../../runtime/journal/journal.ts'],
     ['agent/sdk/a.ts', '../store/store.ts'],
     ['agent/sdk/a.ts', 'pino'],
-    ['docs/examples/a.ts', '../../runtime/engine/engine.ts'],
+    ['docs/examples/a.ts', '../../runtime/core/leader/engine.ts'],
     ['elsewhere/a.ts', './b.ts'],
   ]
   for (const [path, specifier] of refused) t.is(objections(path, specifier).length, 1, `${path} ${specifier}`)
@@ -100,13 +112,13 @@ test('each layer may use what lies below it', t => {
     ['actors/job/a.ts', '../vocabulary/address.ts'],
     ['actors/job/a.ts', './machine.ts'],
     ['policies/strong/a.ts', '../vocabulary/guards.ts'],
-    ['runtime/engine/a.ts', '../../actors/job/machine.ts'],
-    ['runtime/engine/a.ts', 'node:crypto'],
-    ['runtime/api/a.ts', 'fastify'],
+    ['runtime/core/leader/a.ts', '../../actors/job/machine.ts'],
+    ['runtime/core/leader/a.ts', 'node:crypto'],
+    ['runtime/server/api/a.ts', 'fastify'],
     ['runtime/cli/a.ts', '../../agent/agent.ts'],
-    ['agent/store/a.ts', '../../runtime/links/link.ts'],
+    ['agent/store/a.ts', '../../runtime/network/links/link.ts'],
     ['agent/sdk/a.ts', '../socket/frame.ts'],
-    ['runtime/engine/a.test.ts', '../../simulations/kit/poll-until.ts'],
+    ['runtime/core/leader/a.test.ts', '../../simulations/kit/poll-until.ts'],
     ['simulations/world/a.ts', '../../agent/agent.ts'],
   ]
   for (const [path, specifier] of allowed)
@@ -114,13 +126,13 @@ test('each layer may use what lies below it', t => {
 })
 
 test('an import that is allowed and made by tests alone is idle', t => {
-  const text = `import { x } from '../../runtime/ports/clock.ts'`
+  const text = `import { x } from '../../runtime/lib/ports/clock.ts'`
   const idle = findIdleImports([asSource({ path: 'agent/store/a.test.ts', text })])
-  t.true(idle.includes('agent → runtime/ports'))
+  t.true(idle.includes('agent → runtime/lib/ports'))
   const needed = findIdleImports([asSource({ path: 'agent/store/a.ts', text })])
   t.deepEqual(
     idle.filter(entry => !needed.includes(entry)),
-    ['agent → runtime/ports'],
+    ['agent → runtime/lib/ports'],
   )
 })
 
@@ -139,19 +151,23 @@ test('a cycle of folders is found and told import by import', t => {
 
 test('a load is found through other files, and types load nothing', t => {
   const chain = [
-    { path: 'agent/a.ts', text: `import { x } from '../runtime/links/b.ts'` },
+    { path: 'agent/a.ts', text: `import { x } from '../runtime/network/links/b.ts'` },
     {
-      path: 'runtime/links/b.ts',
+      path: 'runtime/network/links/b.ts',
       text: `import { x } from '../engine/c.ts'\nimport type { Y } from '../kernel/d.ts'`,
     },
   ].map(asSource)
-  t.deepEqual(findLoads(chain, 'agent', ['runtime/engine', 'runtime/kernel']), [
-    'agent/a.ts\n    → runtime/links/b.ts\n    → runtime/engine/c.ts',
+  t.deepEqual(findLoads(chain, 'agent', ['runtime/core/leader', 'runtime/core/kernel']), [
+    'agent/a.ts\n    → runtime/network/links/b.ts\n    → runtime/core/leader/c.ts',
   ])
 })
 
-test('the command line, the inspector and the API know central by runtime/control alone', t => {
-  expectNone(t, 'Get it through `Control`, or move the type to runtime/control:', findEngineImports(files))
+test('the command line, the inspector and the API know central by runtime/core/contract alone', t => {
+  expectNone(
+    t,
+    'Get it through `Control`, or move the type to runtime/core/contract:',
+    findEngineImports(files),
+  )
   const text = `import type { Leader } from '../../engine/leader.ts'`
-  t.is(findEngineImports([asSource({ path: 'runtime/api/routes/a.ts', text })]).length, 1)
+  t.is(findEngineImports([asSource({ path: 'runtime/server/api/routes/a.ts', text })]).length, 1)
 })

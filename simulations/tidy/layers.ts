@@ -34,13 +34,13 @@ export const LAYERS: readonly Layer[] = [
     why: 'A policy is data. It refers to guards and actions by name and imports no runtime code.',
   },
   {
-    folder: 'runtime/ports',
+    folder: 'runtime/lib/ports',
     mayImport: [],
     why: 'A port is an interface to the outside world. It depends on neither its callers nor the code that composes them.',
   },
   {
     folder: 'runtime/cli/main.ts',
-    mayImport: ['runtime/cli', 'simulations/verbs'],
+    mayImport: ['runtime/cli', 'simulations/commands'],
     why: 'This is the only low-level file that starts a higher layer, because external programs run `konor` by this path.',
   },
   {
@@ -50,7 +50,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'runtime/client',
-    mayImport: ['actors/vocabulary', 'runtime/control', 'runtime/ports'],
+    mayImport: ['actors/vocabulary', 'runtime/core/contract', 'runtime/lib/ports'],
     packages: PURE,
     why: 'The client runs in user processes. It imports only the API types and no third-party package.',
   },
@@ -61,7 +61,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'agent/sdk',
-    mayImport: ['actors/vocabulary', 'agent/socket', 'runtime/ports'],
+    mayImport: ['actors/vocabulary', 'agent/socket', 'runtime/lib/ports'],
     packages: PURE,
     why: 'The SDK runs in user processes. It imports no third-party package and no server code.',
   },
@@ -75,13 +75,13 @@ export const LAYERS: readonly Layer[] = [
     folder: 'agent',
     mayImport: [
       'actors/vocabulary',
-      'runtime/analytics/statistics-codec.ts',
-      'runtime/git',
-      'runtime/gossip',
-      'runtime/links',
-      'runtime/module-files',
-      'runtime/ports',
-      'runtime/sealing',
+      'runtime/network/links/statistics-codec.ts',
+      'runtime/lib/git',
+      'runtime/network/gossip',
+      'runtime/network/links',
+      'runtime/lib/module-files',
+      'runtime/lib/ports',
+      'runtime/lib/sealing',
     ],
     why: 'An agent needs links, gossip, sealing and ports, and a runner also needs git and module-files. It must work without central.',
   },
@@ -97,16 +97,16 @@ export const LAYERS: readonly Layer[] = [
   },
 ]
 
-/** What stands behind `runtime/control`. */
+/** What stands behind `runtime/core/contract`. */
 export const ENGINE_ROOM = {
-  folders: ['runtime/central', 'runtime/engine', 'runtime/kernel'],
-  closedTo: ['runtime/api', 'runtime/cli', 'runtime/control', 'runtime/inspector'],
+  folders: ['runtime/server/central', 'runtime/core/leader', 'runtime/core/kernel'],
+  closedTo: ['runtime/server/api', 'runtime/cli', 'runtime/core/contract', 'runtime/inspector'],
   /** These start a central, or work on its folder. */
   openTo: [
     'runtime/cli/settings',
-    'runtime/cli/verbs/up.ts',
-    'runtime/cli/verbs/backup.ts',
-    'runtime/cli/verbs/cluster-key.ts',
+    'runtime/cli/commands/up.ts',
+    'runtime/cli/commands/backup.ts',
+    'runtime/cli/commands/cluster-key.ts',
   ],
 } as const
 
@@ -114,22 +114,22 @@ export const ENGINE_ROOM = {
 export const DOORS: Readonly<Record<string, string>> = {
   '@openfeature/server-sdk': 'agent/openfeature',
   '@cdktn/hcl2json': 'runtime/cli/offer-init',
-  '@fastify/swagger': 'runtime/api',
-  '@hyperswarm/secret-stream': 'runtime/links',
-  '@marcbachmann/cel-js': 'runtime/manifest',
+  '@fastify/swagger': 'runtime/server/api',
+  '@hyperswarm/secret-stream': 'runtime/network/links',
+  '@marcbachmann/cel-js': 'runtime/core/manifest',
   '@nats-io/jetstream': 'runtime/journal/jetstream',
   '@nats-io/transport-node': 'runtime/journal/jetstream',
   commander: 'runtime/cli',
-  fastify: 'runtime/api',
-  hyperdht: 'runtime/links/swarm',
-  hyperswarm: 'runtime/links/swarm',
-  jose: 'runtime/identity',
-  nodemailer: 'runtime/webhooks/people',
-  'openid-client': 'runtime/identity',
-  pino: 'runtime/ports/node',
+  fastify: 'runtime/server/api',
+  hyperdht: 'runtime/network/links/swarm',
+  hyperswarm: 'runtime/network/links/swarm',
+  jose: 'runtime/core/identity',
+  nodemailer: 'runtime/monitoring/notifications/alerts',
+  'openid-client': 'runtime/core/identity',
+  pino: 'runtime/lib/ports/node',
   sqlite3: 'runtime/journal',
-  undici: 'runtime/ports/node',
-  xstate: 'runtime/kernel',
+  undici: 'runtime/lib/ports/node',
+  xstate: 'runtime/core/kernel',
 }
 
 /** The folders of `simulations` that ship: `konor simulate` is a verb like any other. */
@@ -140,11 +140,11 @@ const SHIPPED_SIMULATIONS = [
   'workload',
   'checkers',
   'run',
-  'story',
+  'trace',
   'scenarios',
   'fork',
   'rehearsal',
-  'verbs',
+  'commands',
 ].map(name => `simulations/${name}/`)
 
 /** What runs only to test: it may import anything, and nothing that ships may import it. */

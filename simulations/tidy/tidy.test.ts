@@ -67,7 +67,7 @@ test('retired words are found in prose and strings, but not in names or code spa
 })
 
 /** What the rules on sources say of one line. */
-function breaches(line: string, path = 'runtime/engine/a.ts'): number {
+function breaches(line: string, path = 'runtime/core/leader/a.ts'): number {
   return checkSources([asSource({ path, text: `${line}\n` })]).length
 }
 
@@ -91,7 +91,7 @@ test('no rule on sources catches innocent code', t => {
   t.is(breaches(`  help: '${'x '.repeat(60)}',`), 0)
 })
 
-function touches(line: string, path = 'runtime/engine/a.ts'): number {
+function touches(line: string, path = 'runtime/core/leader/a.ts'): number {
   return checkWorldAccess([asSource({ path, text: `${line}\n` })]).length
 }
 
@@ -109,8 +109,8 @@ test('each touch of the world is caught in a core and allowed in an adapter', t 
   ]
   for (const line of lines) {
     t.is(touches(line), 1, line)
-    t.is(touches(line, 'runtime/ports/node/a.ts'), 0, line)
-    t.is(touches(line, 'runtime/engine/a.test.ts'), 0, line)
+    t.is(touches(line, 'runtime/lib/ports/node/a.ts'), 0, line)
+    t.is(touches(line, 'runtime/core/leader/a.test.ts'), 0, line)
   }
 })
 
@@ -138,7 +138,7 @@ test('each rule on the tree catches its breach', t => {
     3,
   )
   t.deepEqual(
-    checkNames([file('runtime/engine/a-b.test.ts'), file('docs/adr/0001-x.md'), file('README.md')]),
+    checkNames([file('runtime/core/leader/a-b.test.ts'), file('docs/adr/0001-x.md'), file('README.md')]),
     [],
   )
   t.is(checkReadmes([file('actors/job/machine.ts'), file('actors/lock/README.md')], 'actors').length, 1)

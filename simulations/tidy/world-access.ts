@@ -49,15 +49,15 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'agent/sdk': 'runs in user processes: connects to the socket and reads KONOR_SOCKET',
   'agent/socket': 'the Unix socket of a node',
   'docs/examples': 'example applications',
-  'runtime/analytics/sqlite': 'stores health history on disk',
-  'runtime/api': 'the HTTP server',
-  'runtime/central': 'composes a central: its directory, its keys, its listeners',
-  'runtime/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
+  'runtime/monitoring/health/sqlite': 'stores health history on disk',
+  'runtime/server/api': 'the HTTP server',
+  'runtime/server/central': 'composes a central: its directory, its keys, its listeners',
+  'runtime/monitoring/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
   'runtime/cli': 'command-line programs',
-  'runtime/drawing/lay-out-here.ts': 'loads the statechart layout program',
-  'runtime/git': 'copies of Git repositories on a disk',
-  'runtime/gossip/udp/gossip-address.ts': 'parses IP addresses',
-  'runtime/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',
+  'runtime/core/drawing/lay-out-here.ts': 'loads the statechart layout program',
+  'runtime/lib/git': 'copies of Git repositories on a disk',
+  'runtime/network/gossip/udp/gossip-address.ts': 'parses IP addresses',
+  'runtime/network/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',
   'runtime/inspector': 'runs in browsers',
   'runtime/journal/backup.ts': 'copies of the journal on a disk',
   'runtime/journal/compact.ts': 'archived segments on a disk',
@@ -67,14 +67,14 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/journal/sqlite': 'the journal on a disk',
   'runtime/journal/sync-directory.ts': 'the journal on a disk',
   'runtime/konta': 'uses Git, Docker and its data directory on a server',
-  'runtime/links/guarded-socket.ts': 'TCP sockets',
-  'runtime/links/noise-link.ts': 'a secret stream over a TCP socket',
-  'runtime/links/swarm': 'an encrypted stream over a TCP socket',
-  'runtime/links/tcp-link.ts': 'TCP sockets',
-  'runtime/ports/node': 'Node.js implementations of the ports',
-  'runtime/module-files': 'reads the Terraform files of a module, for the packer and for runners',
+  'runtime/network/links/guarded-socket.ts': 'TCP sockets',
+  'runtime/network/links/noise-link.ts': 'a secret stream over a TCP socket',
+  'runtime/network/links/swarm': 'an encrypted stream over a TCP socket',
+  'runtime/network/links/tcp-link.ts': 'TCP sockets',
+  'runtime/lib/ports/node': 'Node.js implementations of the ports',
+  'runtime/lib/module-files': 'reads the Terraform files of a module, for the packer and for runners',
   'runtime/sources': 'reads manifests and their modules from disk',
-  'simulations/verbs': 'command-line programs',
+  'simulations/commands': 'command-line programs',
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',
 }
 
@@ -103,6 +103,9 @@ function touchesOf(file: SourceFile): string[] {
   )
   const modules = file.imports
     .filter(found => !found.typeOnly && WORLD_MODULES.test(found.target))
-    .map(found => `${file.path}:${found.line} imports ${found.target}: define or use a port in runtime/ports`)
+    .map(
+      found =>
+        `${file.path}:${found.line} imports ${found.target}: define or use a port in runtime/lib/ports`,
+    )
   return [...globals, ...modules]
 }

@@ -1,5 +1,5 @@
-import type { Caller } from '../../runtime/control/caller.ts'
-import type { Control } from '../../runtime/control/control.ts'
+import type { Caller } from '../../runtime/core/contract/caller.ts'
+import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Deed } from './deed.ts'
 
 export type Ask = (control: Control, caller: Caller) => Promise<unknown>

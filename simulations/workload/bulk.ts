@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 import type { Deed } from './deed.ts'
 import type { Hands } from './odd-deeds.ts'

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 
 /** What admins do who get in one another's way. Drawn by itself: it came later than the other deeds. */

@@ -1,5 +1,5 @@
-import type { Control } from '../../runtime/control/control.ts'
-import type { JobState, JobView } from '../../runtime/control/views.ts'
+import type { Control } from '../../runtime/core/contract/control.ts'
+import type { JobState, JobView } from '../../runtime/core/contract/views.ts'
 import { type Ask, askOf } from './ask-of.ts'
 import type { Deed, Look } from './deed.ts'
 import type { Hands } from './odd-deeds.ts'

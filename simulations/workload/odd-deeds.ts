@@ -1,4 +1,4 @@
-import type { Control } from '../../runtime/control/control.ts'
+import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { AskUntilAnswered } from './admins.ts'
 import type { Deed } from './deed.ts'

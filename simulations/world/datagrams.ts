@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { createMemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
+import { createMemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'
 import { KnownProofs } from './known-proofs.ts'
 
 const words = (text: string): Uint8Array => Buffer.from(text)

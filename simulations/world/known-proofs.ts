@@ -1,4 +1,4 @@
-import type { MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
+import type { MemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'
 
 /** So many proofs of an identity are really verified by their first receiver, to see that it can sign. */
 const VERIFIED_FIRST = 4

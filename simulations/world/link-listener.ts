@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { LinkServer, ListenOptions } from '../../runtime/links/link.ts'
+import type { LinkServer, ListenOptions } from '../../runtime/network/links/link.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import type { SimulatedLink } from './simulated-link.ts'

@@ -1,4 +1,4 @@
-import type { DialLocal, ListenLocal, LocalListener } from '../../runtime/ports/local-stream.ts'
+import type { DialLocal, ListenLocal, LocalListener } from '../../runtime/lib/ports/local-stream.ts'
 import type { Program } from './program.ts'
 import { SimulatedStream } from './simulated-stream.ts'
 import type { LocalMessage, World } from './world.ts'

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from './machine.ts'
 import type { Pipe } from './pipe.ts'
 import { Datagrams } from './datagrams.ts'

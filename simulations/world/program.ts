@@ -1,7 +1,7 @@
-import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
-import type { Faults } from '../../runtime/ports/fault-points.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from './machine.ts'
 import { createStoryLogger } from './story.ts'
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { createDisk } from '../../runtime/ports/disk-on-files.ts'
+import { createDisk } from '../../runtime/lib/ports/disk-on-files.ts'
 import { Machine } from './machine.ts'
 import { Program } from './program.ts'
 import { World } from './world.ts'

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
-import type { FileSystem, OpenFile } from '../../runtime/ports/disk-on-files.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { FileSystem, OpenFile } from '../../runtime/lib/ports/disk-on-files.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 import type { World } from './world.ts'
 

@@ -1,7 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, Journal, JournalHead, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../runtime/journal/memory-journal.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 
 /** How the journal's disk behaves now. Faults change it. */

@@ -6,7 +6,7 @@ import {
   LINK_QUEUE_BYTES_MAX,
   type LinkHandler,
   type PublicKey,
-} from '../../runtime/links/link.ts'
+} from '../../runtime/network/links/link.ts'
 import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
 import type { EndOfProgram, Program } from './program.ts'

@@ -1,4 +1,4 @@
-import type { ByteStream } from '../../runtime/gossip/udp/gossip-sockets.ts'
+import type { ByteStream } from '../../runtime/network/gossip/udp/gossip-sockets.ts'
 import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
 import type { Program } from './program.ts'

@@ -1,5 +1,5 @@
-import type { LocalStream } from '../../runtime/ports/local-stream.ts'
-import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { LocalStream } from '../../runtime/lib/ports/local-stream.ts'
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 
 /** What the system takes of a stream before a writer has to wait. */

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { testLinkConformance } from '../../runtime/links/conformance.ts'
-import { createKeyPair } from '../../runtime/links/secret-stream.ts'
+import { testLinkConformance } from '../../runtime/network/links/conformance.ts'
+import { createKeyPair } from '../../runtime/network/links/secret-stream.ts'
 import { Machine } from './machine.ts'
 import { Network } from './network.ts'
 import { Program } from './program.ts'

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { DialOptions, Link, LinkTransport, PublicKey } from '../../runtime/links/link.ts'
+import type { DialOptions, Link, LinkTransport, PublicKey } from '../../runtime/network/links/link.ts'
 import { LinkListener } from './link-listener.ts'
 import type { Machine } from './machine.ts'
 import type { Network } from './network.ts'

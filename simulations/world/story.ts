@@ -1,4 +1,4 @@
-import type { Logger } from '../../runtime/ports/logger.ts'
+import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Program } from './program.ts'
 
 /** Lines that a story keeps; of a longer run the last ones. */

@@ -1,7 +1,7 @@
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
 import type { ArgoOptions } from '../../../actors/vocabulary/delivery.ts'
-import type { Target, Task } from '../../../runtime/links/runner-protocol.ts'
+import type { Target, Task } from '../../../runtime/network/links/runner-protocol.ts'
 import {
   type KubernetesApi,
   missingForKubernetes,

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import test from 'ava'
 import type { ArgoOptions } from '../../../actors/vocabulary/delivery.ts'
-import { BranchFolder } from '../../../runtime/git/branch-folder.ts'
+import { BranchFolder } from '../../../runtime/lib/git/branch-folder.ts'
 import { enginesNamed } from '../../engines-named.ts'
 import { runnerOf } from '../conformance.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'

@@ -1,4 +1,4 @@
-import { isoTime } from '../../../runtime/ports/iso-time.ts'
+import { isoTime } from '../../../runtime/lib/ports/iso-time.ts'
 import { type Cluster, refusalOf } from '../kubernetes/cluster.ts'
 import { conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, type KubeObject, refOf } from '../kubernetes/objects.ts'

@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
-import type { Task } from '../../../runtime/links/runner-protocol.ts'
+import type { Task } from '../../../runtime/network/links/runner-protocol.ts'
 import { runnerOf } from '../conformance.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
 import { namesOf } from '../kubernetes/objects.ts'

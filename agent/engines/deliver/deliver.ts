@@ -1,5 +1,5 @@
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import type { Author } from '../../../runtime/git/branch-folder.ts'
+import type { Author } from '../../../runtime/lib/git/branch-folder.ts'
 import { EngineFailure } from '../engine.ts'
 import type { ApplyProcess } from '../kubernetes/apply-process.ts'
 import { Cluster } from '../kubernetes/cluster.ts'

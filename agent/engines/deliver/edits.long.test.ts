@@ -2,7 +2,7 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
-import { BranchFolder } from '../../../runtime/git/branch-folder.ts'
+import { BranchFolder } from '../../../runtime/lib/git/branch-folder.ts'
 import { errorOf, FILE, startDelivering } from './deliver.test.kit.ts'
 import { serveRepository } from './repository.test.kit.ts'
 

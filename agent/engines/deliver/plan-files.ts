@@ -1,6 +1,6 @@
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import { type BranchFolder, type FolderAt, idOfText } from '../../../runtime/git/branch-folder.ts'
-import { writtenFor } from '../../../runtime/git/delivered-file.ts'
+import { type BranchFolder, type FolderAt, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
+import { writtenFor } from '../../../runtime/lib/git/delivered-file.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { changedFields } from '../kubernetes/compare.ts'
 import { addressOf, documentsIn, failure, type Names, refOf } from '../kubernetes/objects.ts'

@@ -5,7 +5,7 @@ import {
   type BranchFolder,
   type FolderAt,
   idOfText,
-} from '../../../runtime/git/branch-folder.ts'
+} from '../../../runtime/lib/git/branch-folder.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { branchOf, conflictAt, editText, short, type Work } from './work.ts'
 

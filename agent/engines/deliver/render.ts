@@ -1,6 +1,6 @@
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { FOLDER_FILES_MAX } from '../../../runtime/git/branch-folder.ts'
-import { deliveredText } from '../../../runtime/git/delivered-file.ts'
+import { FOLDER_FILES_MAX } from '../../../runtime/lib/git/branch-folder.ts'
+import { deliveredText } from '../../../runtime/lib/git/delivered-file.ts'
 import type { Workplace } from '../engine.ts'
 import { runIn } from '../kubernetes/cluster-engine.ts'
 import { refusalOf } from '../kubernetes/cluster.ts'

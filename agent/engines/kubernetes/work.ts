@@ -1,4 +1,4 @@
-import { nodeDisk } from '../../../runtime/ports/node/node-disk.ts'
+import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { readIfThere } from '../engine-process.ts'
 import type { Cluster } from './cluster.ts'
 import type { Owner, Step } from './compare.ts'

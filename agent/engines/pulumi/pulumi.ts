@@ -6,7 +6,7 @@ import process from 'node:process'
 import { stringify } from 'yaml'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { diagnosticText, type PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
-import { nodeDisk } from '../../../runtime/ports/node/node-disk.ts'
+import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { type Program, readIfThere } from '../engine-process.ts'
 import {
   type Engine,

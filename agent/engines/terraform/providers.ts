@@ -5,7 +5,7 @@ import { createReadStream, existsSync } from 'node:fs'
 import { copyFile, link, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { nodeDisk } from '../../../runtime/ports/node/node-disk.ts'
+import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { readIfThere } from '../engine-process.ts'
 import type { Workplace } from '../engine.ts'
 

@@ -1,7 +1,7 @@
-import { noFaults } from '../../../runtime/ports/fault-points.ts'
-import { silentLogger } from '../../../runtime/ports/logger.ts'
-import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
-import { nodeRandom } from '../../../runtime/ports/node/node-random.ts'
+import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
+import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { startSocketServer } from '../socket-server.ts'
 import { MemoryGroups } from './memory-groups.ts'
 

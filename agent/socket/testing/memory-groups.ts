@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type {
   Acknowledgement,
   GroupEvent,

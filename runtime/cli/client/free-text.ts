@@ -1,4 +1,4 @@
-import { visibleText } from '../../ports/printable-text.ts'
+import { visibleText } from '../../lib/ports/printable-text.ts'
 
 /** Fields of an answer that can hold the output of a program, an engine or a check. */
 const TEXT_FIELDS: ReadonlySet<string> = new Set([

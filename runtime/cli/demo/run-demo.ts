@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupView, JobView } from '../../control/views.ts'
-import { deploymentDocument } from '../../manifest/documents-in.ts'
+import type { GroupView, JobView } from '../../core/contract/views.ts'
+import { deploymentDocument } from '../../core/manifest/documents-in.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
 import { heldText } from '../output/held-text.ts'

@@ -1,8 +1,8 @@
 import type { ParseError } from 'jsonc-parser'
 import type { Pair } from 'dot-properties'
-import { hintAtSpaces } from '../../manifest/as-typed.ts'
-import { readForeignYaml } from '../../manifest/read-documents.ts'
-import { stepsOf } from '../../manifest/json-pointer.ts'
+import { hintAtSpaces } from '../../core/manifest/as-typed.ts'
+import { readForeignYaml } from '../../core/manifest/read-documents.ts'
+import { stepsOf } from '../../core/manifest/json-pointer.ts'
 import { type FileFindings, lineFinder } from './file-findings.ts'
 
 /** The one document of a YAML file, by the rules that manifests have for values. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isSealed } from '../../sealing/sealed-value.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
 
 /**

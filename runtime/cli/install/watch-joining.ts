@@ -1,5 +1,5 @@
 // Whether the node has joined, as its agent logs it: that needs no key of central, and it has the reasons.
-import { nodeClock } from '../../ports/node/node-clock.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { sleep } from '../sleep.ts'
 import { ask } from './machine.ts'
 import { SERVICE } from './service-steps.ts'

@@ -11,8 +11,8 @@ import { ChildProgram } from '../../../simulations/kit/child-program.ts'
 import { freePort } from '../../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import { type CommandResult, runCommand } from '../../ports/node/run-command.ts'
-import { signedHeaders } from '../../webhooks/delivery.ts'
+import { type CommandResult, runCommand } from '../../lib/ports/node/run-command.ts'
+import { signedHeaders } from '../../lib/webhook/delivery.ts'
 
 /** What needs containers is in `runtime/konta/containers.long.test.ts`: here Docker never answers. */
 const NO_DOCKER = { DOCKER_HOST: 'unix:///nowhere/docker.sock' }

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import type { Reloads } from '../../ports/reloads.ts'
+import type { Reloads } from '../../lib/ports/reloads.ts'
 import { reloadedSettings } from './read-settings.ts'
 
 test('a token that is renewed in its file is taken without a reload, and stays while the file is away', async t => {

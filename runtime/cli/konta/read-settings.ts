@@ -10,8 +10,8 @@ import {
   type Receiver,
   type RepositorySettings,
 } from '../../konta/settings.ts'
-import type { Reloads } from '../../ports/reloads.ts'
-import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '../../webhooks/webhook.ts'
+import type { Reloads } from '../../lib/ports/reloads.ts'
+import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '../../lib/webhook/webhook.ts'
 import { readText } from '../text-file.ts'
 import { durationMs, parseDuration } from '../../../actors/vocabulary/duration.ts'
 

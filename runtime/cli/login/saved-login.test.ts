@@ -1,8 +1,8 @@
 import test from 'ava'
 import { TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import { TerminalSignIn } from '../../identity/terminal-sign-in.ts'
-import { nodeClock } from '../../ports/node/node-clock.ts'
+import { TerminalSignIn } from '../../core/identity/terminal-sign-in.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { loginOf, SavedLogin } from './saved-login.ts'
 
 const CENTRAL = 'https://konor.example:7600'

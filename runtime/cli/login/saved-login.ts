@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { TerminalClient } from '../../identity/identity-provider.ts'
-import type { Tokens } from '../../identity/terminal-sign-in.ts'
-import { nodeClock } from '../../ports/node/node-clock.ts'
+import type { TerminalClient } from '../../core/identity/identity-provider.ts'
+import type { Tokens } from '../../core/identity/terminal-sign-in.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { contextsFile } from '../settings/default-paths.ts'
 import { sleep } from '../sleep.ts'
 
@@ -86,7 +86,7 @@ export class SavedLogin {
     const { provider, refreshToken } = old
     try {
       if (refreshToken === undefined) throw this.#ended('the provider issued no refresh token')
-      const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
+      const { TerminalSignIn } = await import('../../core/identity/terminal-sign-in.ts')
       const tokens = await (await TerminalSignIn.discover(provider, nodeClock)).refresh(refreshToken)
       if (tokens.token === undefined) {
         this.#write({ ...old, refreshToken: undefined })
@@ -131,7 +131,7 @@ export class SavedLogin {
   }
 
   async #locked<Answer>(work: () => Promise<Answer>): Promise<Answer> {
-    const { claimDirectory } = await import('../../ports/node/claim-directory.ts')
+    const { claimDirectory } = await import('../../lib/ports/node/claim-directory.ts')
     const folder = dirname(this.#file)
     mkdirSync(folder, { recursive: true, mode: 0o700 })
     const untilMs = nodeClock.monotonicMs() + LOCK_WAIT_MS_MAX

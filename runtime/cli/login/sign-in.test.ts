@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
 import { type Quirks, TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
-import type { TerminalClient } from '../../identity/identity-provider.ts'
-import { type SignInChoices, TerminalSignIn, type Tokens } from '../../identity/terminal-sign-in.ts'
-import { nodeClock } from '../../ports/node/node-clock.ts'
-import { VirtualClock } from '../../ports/virtual-clock.ts'
+import type { TerminalClient } from '../../core/identity/identity-provider.ts'
+import { type SignInChoices, TerminalSignIn, type Tokens } from '../../core/identity/terminal-sign-in.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { signIn } from './sign-in.ts'
 
 async function providerWith(t: ExecutionContext, quirks: Quirks) {

@@ -2,14 +2,14 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { TerminalClient } from '../../identity/identity-provider.ts'
+import type { TerminalClient } from '../../core/identity/identity-provider.ts'
 import {
   oauthErrorOf,
   type SignInChoices,
   TerminalSignIn,
   type Tokens,
-} from '../../identity/terminal-sign-in.ts'
-import { nodeClock } from '../../ports/node/node-clock.ts'
+} from '../../core/identity/terminal-sign-in.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { hasBrowser, openBrowser } from '../open-inspector.ts'
 
 /** How providers refuse `offline_access` to a user or a client. Keycloak uses the first. */

@@ -1,6 +1,6 @@
-import type { Schema } from '../../manifest/json-schema.ts'
-import { isSchema } from '../../manifest/schema-parts.ts'
-import { checkValueSchema } from '../../manifest/value-schema.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { isSchema } from '../../core/manifest/schema-parts.ts'
+import { checkValueSchema } from '../../core/manifest/value-schema.ts'
 import { described, fits, isPortable, withDefault } from './derived-form.ts'
 import { asDraft2020, localTarget } from './schema-drafts.ts'
 

@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { OFFER_BYTES_MAX } from '../../kinds/offer/offer.ts'
-import type { Schema } from '../../manifest/json-schema.ts'
-import { OUTPUT_KEY } from '../../manifest/output-references.ts'
-import { isTooDeep } from '../../manifest/read-json.ts'
-import { misfitsOf } from '../../manifest/value-schema.ts'
+import { OFFER_BYTES_MAX } from '../../core/kinds/offer/offer.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { OUTPUT_KEY } from '../../core/manifest/output-references.ts'
+import { isTooDeep } from '../../core/manifest/read-json.ts'
+import { misfitsOf } from '../../core/manifest/value-schema.ts'
 import { readText } from '../text-file.ts'
 
 /** The longest default, as JSON. Central copies defaults into each order, and the engine has its own anyway. */

@@ -1,6 +1,6 @@
-import type { Schema } from '../../manifest/json-schema.ts'
-import { DOCUMENT_BYTES_MAX } from '../../manifest/manifest-bounds.ts'
-import { isSchema, mapParts } from '../../manifest/schema-parts.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { DOCUMENT_BYTES_MAX } from '../../core/manifest/manifest-bounds.ts'
+import { isSchema, mapParts } from '../../core/manifest/schema-parts.ts'
 
 /** Leaves room for the other fields of the offer. */
 const FORM_BYTES_MAX = DOCUMENT_BYTES_MAX - 16 * 1024

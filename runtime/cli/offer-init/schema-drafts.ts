@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring'
-import type { Schema } from '../../manifest/json-schema.ts'
-import { isSchema } from '../../manifest/schema-parts.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { isSchema } from '../../core/manifest/schema-parts.ts'
 
 /** Rewrites the keywords of one schema from drafts 4 to 2019-09, and OpenAPI's `nullable`, as 2020-12 has them. */
 export function asDraft2020(schema: Schema): Schema {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import type { Schema } from '../../manifest/json-schema.ts'
-import { isSchema } from '../../manifest/schema-parts.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { isSchema } from '../../core/manifest/schema-parts.ts'
 import {
   type DerivedForm,
   described,

@@ -1,5 +1,5 @@
-import type { Schema } from '../../manifest/json-schema.ts'
-import { isSchema } from '../../manifest/schema-parts.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { isSchema } from '../../core/manifest/schema-parts.ts'
 import { withDefault } from './derived-form.ts'
 import { type Expression, getExpressionAst, parse, type Range } from './hcl-parser.ts'
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { JobView } from '../../control/views.ts'
+import type { JobView } from '../../core/contract/views.ts'
 import { jobColumns } from './columns.ts'
 import { renderTable } from './print.ts'
 

@@ -1,14 +1,21 @@
 import { labelsText } from '../../../actors/vocabulary/node-labels.ts'
 import { explainKind } from '../../../actors/vocabulary/address.ts'
-import type { ApiKeyView } from '../../control/access-views.ts'
-import type { ActorDetailView, ActorView } from '../../control/actor-views.ts'
-import type { DeploymentOutcome } from '../../control/deployment-views.ts'
-import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
-import type { AuditView, GroupOutcome, JobView, NodeView, StepView, TokenView } from '../../control/views.ts'
-import type { Column } from '../../kinds/column.ts'
-import { looksSecret } from '../../manifest/looks-secret.ts'
-import { isSealed } from '../../sealing/sealed-value.ts'
-import { displayName } from '../../control/display-name.ts'
+import type { ApiKeyView } from '../../core/contract/access-views.ts'
+import type { ActorDetailView, ActorView } from '../../core/contract/actor-views.ts'
+import type { DeploymentOutcome } from '../../core/contract/deployment-views.ts'
+import type { AppView, CentralView, GossipMemberView } from '../../core/contract/fleet-views.ts'
+import type {
+  AuditView,
+  GroupOutcome,
+  JobView,
+  NodeView,
+  StepView,
+  TokenView,
+} from '../../core/contract/views.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { displayName } from '../../core/contract/display-name.ts'
 
 /** The columns of what is not declared: first its name, last its time. */
 

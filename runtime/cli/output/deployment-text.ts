@@ -12,8 +12,8 @@ import {
   type EnginePreview,
   mayChange,
   overriddenText,
-} from '../../control/deployment-views.ts'
-import { visibleText } from '../../ports/printable-text.ts'
+} from '../../core/contract/deployment-views.ts'
+import { visibleText } from '../../lib/ports/printable-text.ts'
 
 /** What an engine would do, in its own words. What was not planned is never shown as unchanged. */
 export function previewText(preview: EnginePreview): string {

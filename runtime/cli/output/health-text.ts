@@ -3,13 +3,13 @@ import type {
   HealthBucketView,
   NodeHealthView,
   VitalsView,
-} from '../../control/analytics-views.ts'
-import type { NodeView } from '../../control/views.ts'
+} from '../../core/contract/analytics-views.ts'
+import type { NodeView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
-import type { Column } from '../../kinds/column.ts'
+import type { Column } from '../../core/kinds/column.ts'
 import { nodeColumns } from './columns.ts'
 import { renderTable } from './print.ts'
-import { displayName } from '../../control/display-name.ts'
+import { displayName } from '../../core/contract/display-name.ts'
 
 /** Bars in one line of history. */
 const BARS_MAX = 60

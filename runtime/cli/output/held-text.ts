@@ -1,6 +1,6 @@
-import type { GroupView, HeldView, JobView, WentBackView } from '../../control/views.ts'
+import type { GroupView, HeldView, JobView, WentBackView } from '../../core/contract/views.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView } from '../../control/reads.ts'
+import type { DiffView } from '../../core/contract/reads.ts'
 import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'

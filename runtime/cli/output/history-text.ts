@@ -1,6 +1,6 @@
-import type { HistoryView } from '../../control/views.ts'
+import type { HistoryView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
-import type { Column } from '../../kinds/column.ts'
+import type { Column } from '../../core/kinds/column.ts'
 import { tellChange, tellChanges, type ToldChange } from './change-text.ts'
 import { renderTable } from './print.ts'
 

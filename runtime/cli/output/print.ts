@@ -1,8 +1,8 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { CliIo } from '../cli-io.ts'
-import type { Column } from '../../kinds/column.ts'
-import { visibleText } from '../../ports/printable-text.ts'
-import { nodeClock } from '../../ports/node/node-clock.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import { visibleText } from '../../lib/ports/printable-text.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { ageText } from './age.ts'
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg' | 'xstate'
@@ -49,7 +49,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
           .join(''),
       )
     case 'yaml': {
-      const { yamlText } = await import('../../ports/yaml-text.ts')
+      const { yamlText } = await import('../../lib/ports/yaml-text.ts')
       return io.out(yamlText(enveloped(data)))
     }
     case 'name':

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { EntryDiff } from '../../control/views.ts'
+import type { EntryDiff } from '../../core/contract/views.ts'
 import { renderDiff } from './render-diff.ts'
 
 const io = { paint: (_style: string, text: string): string => text, covered: false }

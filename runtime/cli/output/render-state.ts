@@ -1,9 +1,9 @@
 import { stringify } from 'yaml'
 import { explainKind } from '../../../actors/vocabulary/address.ts'
-import type { ActorDetailView } from '../../control/actor-views.ts'
-import type { Column } from '../../kinds/column.ts'
-import { unverifiedRecords } from '../../replay/replay.ts'
-import type { StateSummary } from '../../replay/state-summary.ts'
+import type { ActorDetailView } from '../../core/contract/actor-views.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import { unverifiedRecords } from '../../core/replay/replay.ts'
+import type { StateSummary } from '../../core/replay/state-summary.ts'
 import { titledTable } from './print.ts'
 
 /** What a state holds, for a person: a heading, then a table for each kind of thing that is there. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupNodeView, GroupView, RolloutView } from '../../control/views.ts'
+import type { GroupNodeView, GroupView, RolloutView } from '../../core/contract/views.ts'
 import { wrapped } from '../cli-io.ts'
 import { progressText, RolloutProgress } from './rollout-progress.ts'
 

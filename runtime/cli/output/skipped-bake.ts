@@ -1,4 +1,4 @@
-import type { GroupView } from '../../control/views.ts'
+import type { GroupView } from '../../core/contract/views.ts'
 import type { Client } from '../client/client.ts'
 
 /** The states in which `gradual` and `canary` wait for a bake. */

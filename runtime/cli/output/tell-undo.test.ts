@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupView, JobView, RevisionView } from '../../control/views.ts'
+import type { GroupView, JobView, RevisionView } from '../../core/contract/views.ts'
 import { undone, undoneUndo, watchUndo } from './tell-undo.ts'
 
 /** A group whose revisions have these contents, the oldest first: a number restores what that revision had. */

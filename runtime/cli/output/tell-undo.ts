@@ -1,5 +1,5 @@
-import type { DiffView } from '../../control/reads.ts'
-import type { GroupView, JobView, RevisionView } from '../../control/views.ts'
+import type { DiffView } from '../../core/contract/reads.ts'
+import type { GroupView, JobView, RevisionView } from '../../core/contract/views.ts'
 import type { Client } from '../client/client.ts'
 import { linesOf, tellChanges } from './change-text.ts'
 import type { Session } from '../session.ts'

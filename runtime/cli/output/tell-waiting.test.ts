@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupNodeView, GroupView, JobView, StepView } from '../../control/views.ts'
+import type { GroupNodeView, GroupView, JobView, StepView } from '../../core/contract/views.ts'
 import { awaitedNodes, hintOf } from './tell-waiting.ts'
 
 const AT = '2026-01-01T12:00:00.000Z'

@@ -1,5 +1,5 @@
-import type { GroupNodeView, GroupView, JobView, NodeView } from '../../control/views.ts'
-import { troubleOf } from '../../kinds/group/spread.ts'
+import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
+import { troubleOf } from '../../core/kinds/group/spread.ts'
 import type { Client } from '../client/client.ts'
 
 const NODES_NAMED_MAX = 3

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import test from 'ava'
-import { createKonor } from '../../../simulations/verbs/konor.ts'
+import { createKonor } from '../../../simulations/commands/konor.ts'
 
 const ROOT = new URL('../../../../', import.meta.url)
 const UNITS = 'docs/install/'

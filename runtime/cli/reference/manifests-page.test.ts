@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { KINDS } from '../../kinds/kinds.ts'
-import { parseManifests } from '../../manifest/parse-manifests.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { REFERENCE_FOLDER } from './render-reference.ts'
 
 const PAGE = readFileSync(new URL('manifests.md', REFERENCE_FOLDER), 'utf8')

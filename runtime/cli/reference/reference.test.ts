@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import test from 'ava'
-import { createKonor } from '../../../simulations/verbs/konor.ts'
+import { createKonor } from '../../../simulations/commands/konor.ts'
 import { lessonOf } from '../verb.ts'
 import { REFERENCE_FOLDER, renderReference } from './render-reference.ts'
 

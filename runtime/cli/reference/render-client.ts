@@ -1,5 +1,5 @@
 import type { Route } from '../../client/route.ts'
-import { SOURCES_MEDIA_TYPE } from '../../control/rest-terms.ts'
+import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import {
   block,
   comment,

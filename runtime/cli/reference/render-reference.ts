@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
-import { ERROR_CODES, errorPage, errorPageName, EXIT_MEANINGS } from '../../control/problem.ts'
-import { generateOpenApi } from '../../api/generate-openapi.ts'
-import { KINDS } from '../../kinds/kinds.ts'
-import { manifestSchema } from '../../manifest/manifest-schema.ts'
+import { ERROR_CODES, errorPage, errorPageName, EXIT_MEANINGS } from '../../core/contract/problem.ts'
+import { generateOpenApi } from '../../server/api/generate-openapi.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { manifestSchema } from '../../core/manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
 import { capitalized, descriptionOf, lessonOf } from '../verb.ts'
@@ -11,7 +11,7 @@ import { SETTINGS } from '../settings/settings.ts'
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
 import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
 import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
-import { COUNTERS, GAUGES, HISTOGRAMS } from '../../api/metrics/metric-table.ts'
+import { COUNTERS, GAUGES, HISTOGRAMS } from '../../server/api/metrics/metric-table.ts'
 
 /** Every generated file, by its path from `docs/reference`; `program` is the whole of `konor`. */
 export async function renderReference(program: Command): Promise<ReadonlyMap<string, string>> {

@@ -1,6 +1,6 @@
 import { Fragment } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import type { CentralView } from '../../control/fleet-views.ts'
+import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
 import { Needs, useAskedNeeds } from '../data/needs.ts'

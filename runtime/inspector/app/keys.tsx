@@ -1,4 +1,4 @@
-import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
+import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
 import { atThisMoment, go } from './route.ts'
 
 /** What keys do on every page, besides `g` and a letter, which go to a section. */

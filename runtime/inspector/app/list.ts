@@ -1,4 +1,4 @@
-import type { Page } from '../../control/views.ts'
+import type { Page } from '../../core/contract/views.ts'
 import { getJson } from '../data/api.ts'
 import { type Resource, type ResourceOptions, useResource } from '../data/resource.ts'
 

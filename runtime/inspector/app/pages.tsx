@@ -1,5 +1,5 @@
 import type { ComponentChild } from 'preact'
-import { INSPECTOR_SECTIONS, type InspectorSection } from '../../control/inspector-sections.ts'
+import { INSPECTOR_SECTIONS, type InspectorSection } from '../../core/contract/inspector-sections.ts'
 import { AppPage, AppsPage } from '../pages/apps/apps-pages.tsx'
 import { AuditPage } from '../pages/audit/audit-page.tsx'
 import { ConfigListPage, ConfigPage } from '../pages/config/config-page.tsx'

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { FoundKind, FoundView, SearchView } from '../../control/overview-views.ts'
+import type { FoundKind, FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import { getJson, Problem, problemOf } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { Status } from '../parts/status.tsx'

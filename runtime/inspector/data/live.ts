@@ -1,4 +1,4 @@
-import type { EventView } from '../../control/views.ts'
+import type { EventView } from '../../core/contract/views.ts'
 import { BASE } from './base.ts'
 import { createStore } from './store.ts'
 

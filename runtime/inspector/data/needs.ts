@@ -1,6 +1,6 @@
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import type { NeedsView } from '../../control/overview-views.ts'
+import type { NeedsView } from '../../core/contract/overview-views.ts'
 import { type Resource, useResource } from './resource.ts'
 
 /** What needs the reader. The frame asks once for all: its navigation counts it, and the overview lists it. */

@@ -1,5 +1,5 @@
 import { here } from '../app/route.ts'
-import type { CentralView } from '../../control/fleet-views.ts'
+import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { Problem, send } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, heardNow, listenAnew } from './live.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Page } from '../../control/views.ts'
+import type { Page } from '../../core/contract/views.ts'
 import { readBack } from './read-back.ts'
 
 /** A journal whose answers look at ten records each; every 25th tells something. */

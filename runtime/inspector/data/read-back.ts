@@ -1,4 +1,4 @@
-import type { Page } from '../../control/views.ts'
+import type { Page } from '../../core/contract/views.ts'
 import { getIndexed, type Indexed } from './api.ts'
 import type { Read } from './resource.ts'
 

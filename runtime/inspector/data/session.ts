@@ -1,5 +1,5 @@
 import { currentRoute, go, here } from '../app/route.ts'
-import type { WhoView } from '../../control/request-views.ts'
+import type { WhoView } from '../../core/contract/request-views.ts'
 import { getJson, keepSession, Problem, send, useCsrf } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, listenAnew } from './live.ts'

@@ -1,5 +1,5 @@
 /** What `app/later-pages.tsx` fetches as one piece. Nothing that the first page loads may import these. */
-export { BeginPage, StepPage } from './begin/begin-page.tsx'
+export { BeginPage, StepPage } from './setup/begin-page.tsx'
 export { RanPage } from './audit/ran-page.tsx'
 export { KeysPage } from './keys/keys-page.tsx'
 export { ActorPage } from './actors/actor-page.tsx'

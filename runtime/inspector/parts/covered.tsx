@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { looksSecret } from '../../manifest/looks-secret.ts'
+import { looksSecret } from '../../core/manifest/looks-secret.ts'
 import { valueText } from './words.ts'
 
 interface CoveredProps {

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import { useRoute, withQuery } from '../app/route.ts'
-import { displayName } from '../../control/display-name.ts'
+import { displayName } from '../../core/contract/display-name.ts'
 import { Shape, type Tone, toneOf } from './status.tsx'
 
 interface StateFilterProps<Row> {

@@ -1,6 +1,6 @@
 /** How something is: shape, word and colour, each of which is enough by itself. */
 
-import { displayName } from '../../control/display-name.ts'
+import { displayName } from '../../core/contract/display-name.ts'
 
 /** `busy` goes on by itself; `waits` does not until a person acts. Each is also a class that sets the colour. */
 export type Tone = 'good' | 'busy' | 'waits' | 'warn' | 'bad' | 'quiet'

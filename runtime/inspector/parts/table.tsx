@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { currentRoute, go, useRoute, withQuery } from '../app/route.ts'
-import { displayName } from '../../control/display-name.ts'
+import { displayName } from '../../core/contract/display-name.ts'
 import { StateFilter } from './state-filter.tsx'
 import { plural } from './words.ts'
 

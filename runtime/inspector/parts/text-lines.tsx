@@ -1,8 +1,8 @@
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { linesOf, type TextDiff } from '../../differences/diff-text.ts'
-import type { Hunk, HunkLine } from '../../differences/hunks-of.ts'
-import { cutText } from '../../differences/text-pair.ts'
+import { linesOf, type TextDiff } from '../../core/diff/diff-text.ts'
+import type { Hunk, HunkLine } from '../../core/diff/hunks-of.ts'
+import { cutText } from '../../core/diff/text-pair.ts'
 import { plural } from './words.ts'
 import '../styles/changes.css'
 

@@ -1,4 +1,4 @@
-import { isSealed } from '../../sealing/sealed-value.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
 /** Times, counts and names as people read them. */
 
 const UNITS = [

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import test from 'ava'
-import { VirtualClock } from '../../ports/virtual-clock.ts'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { type LogStatus, LogWatch } from './log-watch.ts'
 
 const STEP_MS = 100

@@ -1,5 +1,5 @@
 import type { ClusterInfo } from '@nats-io/jetstream'
-import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 
 const LOOK_EVERY_MS = 1_000
 /**

@@ -1,6 +1,6 @@
 import { createInbox, headers, type NatsConnection } from '@nats-io/transport-node'
-import type { CancelTimer, Clock } from '../../ports/clock.ts'
-import type { Logger } from '../../ports/logger.ts'
+import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
+import type { Logger } from '../../lib/ports/logger.ts'
 import type { LogNames } from './log-names.ts'
 import { deniedIn, lackOf, type Permission, permissionsOf, type UsedPermission } from './nats-permissions.ts'
 

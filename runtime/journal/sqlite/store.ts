@@ -1,7 +1,7 @@
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type Logger, silentLogger } from '../../ports/logger.ts'
+import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import { type DataPaths, type JournalPaths, journalPaths } from '../journal-paths.ts'
 import type { JournalHead } from '../journal.ts'
 import { GENESIS } from '../record-hash.ts'

@@ -1,5 +1,5 @@
 import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Logger } from '../../ports/logger.ts'
+import type { Logger } from '../../lib/ports/logger.ts'
 import { compacted } from '../retention.ts'
 import type { JournalFollower } from '../shared-journal.ts'
 import { decodeBeat, decodeMessage, lastSeqOf } from './stream-message.ts'

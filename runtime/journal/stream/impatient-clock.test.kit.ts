@@ -1,4 +1,4 @@
-import type { Clock } from '../../ports/clock.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
 
 /** A clock whose timers fire in the next turn of the event loop, as if the time had passed: nobody waits. */
 export function createImpatientClock(): Clock {

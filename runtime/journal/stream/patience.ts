@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { backoffMs } from '../../ports/backoff.ts'
-import type { Clock } from '../../ports/clock.ts'
-import type { Random } from '../../ports/random.ts'
+import { backoffMs } from '../../lib/ports/backoff.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import type { Random } from '../../lib/ports/random.ts'
 
 /** The longest that one operation goes on trying before it says that it cannot. */
 export const PATIENCE_MS = 30_000

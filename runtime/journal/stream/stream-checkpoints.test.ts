@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { SeededRandom } from '../../ports/seeded-random.ts'
+import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { CHECKPOINTS_KEPT_MAX } from '../journal.ts'
 import { createImpatientClock } from './impatient-clock.test.kit.ts'
 import { ENVELOPE_BYTES_MAX } from './log-service.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { SeededRandom } from '../../ports/seeded-random.ts'
+import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { journalConformance } from '../conformance.ts'
 import { createImpatientClock } from './impatient-clock.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'

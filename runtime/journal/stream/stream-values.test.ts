@@ -1,5 +1,5 @@
 import test from 'ava'
-import { SeededRandom } from '../../ports/seeded-random.ts'
+import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { createImpatientClock } from './impatient-clock.test.kit.ts'
 import { MemoryLogService } from './memory-log-service.ts'
 import { Waits } from './patience.ts'

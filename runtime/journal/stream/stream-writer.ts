@@ -1,5 +1,5 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Random } from '../../ports/random.ts'
+import type { Random } from '../../lib/ports/random.ts'
 import { conflict } from '../check-append.ts'
 import type { JournalHead, JournalRecord } from '../journal.ts'
 import type { LogDraft, LogMessage, LogService } from './log-service.ts'

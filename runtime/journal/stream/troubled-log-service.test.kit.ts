@@ -1,4 +1,4 @@
-import { SeededRandom } from '../../ports/seeded-random.ts'
+import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { createImpatientClock } from './impatient-clock.test.kit.ts'
 import type { LogDraft, LogMessage, PublishOutcome } from './log-service.ts'
 import { type MemoryLog, MemoryLogService, type MemoryLogServiceOptions } from './memory-log-service.ts'

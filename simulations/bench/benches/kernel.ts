@@ -1,4 +1,4 @@
-import { benchKernel } from '../../../runtime/engine/kernel.bench.ts'
+import { benchKernel } from '../../../runtime/core/leader/kernel.bench.ts'
 import type { Bench } from '../bench.ts'
 
 export const kernelBench: Bench = {

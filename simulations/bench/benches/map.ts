@@ -1,5 +1,5 @@
 import { chromium, type Page } from 'playwright-core'
-import type { CourseView } from '../../../runtime/control/course-views.ts'
+import type { CourseView } from '../../../runtime/core/contract/course-views.ts'
 import { startFleet } from '../../browser/fleet.ts'
 import { quantile } from '../../kit/statistics.ts'
 import { needSystemProgram } from '../../kit/system-program.ts'

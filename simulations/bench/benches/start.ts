@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { openAgentConnection } from '../../../agent/sdk/agent-connection.ts'
-import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import { restartAgentProgram, startAgentProgram } from '../programs/agent.ts'
 import {

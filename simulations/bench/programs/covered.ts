@@ -32,7 +32,7 @@ if (first === 'process') {
   client.onChange(() => client.get('key', ''))
   process.stdout.write('connected\n')
 } else {
-  const { createKonor } = await import('../../verbs/konor.ts')
+  const { createKonor } = await import('../../commands/konor.ts')
   const { runProgram } = await import('../../../runtime/cli/run-program.ts')
   await runProgram(createKonor())
 }

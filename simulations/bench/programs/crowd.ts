@@ -1,13 +1,13 @@
 import type { Desire } from '../../../actors/vocabulary/desire.ts'
 import { decodeToken, type Token } from '../../../actors/vocabulary/token.ts'
-import { createHeartbeat, type Heartbeat } from '../../../runtime/links/heartbeat.ts'
-import type { Link, LinkHandler } from '../../../runtime/links/link.ts'
-import { decodeCentralMessage, encodeAgentMessage } from '../../../runtime/links/link-codec.ts'
-import { type AgentMessage, LINK_PROTOCOL, type Welcome } from '../../../runtime/links/protocol.ts'
-import { createKeyPair } from '../../../runtime/links/secret-stream.ts'
-import { createTcpTransport } from '../../../runtime/links/tcp-link.ts'
-import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
-import { platformFacts } from '../../../runtime/ports/node/platform-facts.ts'
+import { createHeartbeat, type Heartbeat } from '../../../runtime/network/links/heartbeat.ts'
+import type { Link, LinkHandler } from '../../../runtime/network/links/link.ts'
+import { decodeCentralMessage, encodeAgentMessage } from '../../../runtime/network/links/link-codec.ts'
+import { type AgentMessage, LINK_PROTOCOL, type Welcome } from '../../../runtime/network/links/protocol.ts'
+import { createKeyPair } from '../../../runtime/network/links/secret-stream.ts'
+import { createTcpTransport } from '../../../runtime/network/links/tcp-link.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
 
 // crowd PREFIX COUNT TOKEN: so many agents, as central sees them, in one process: each with its own key and link, it
 // redeems, says hello, answers heartbeats and reports that it has applied whatever is wanted. Says `up` when all have.

@@ -6,14 +6,14 @@ import {
   factsInput,
   recordProgress,
   recordResolution,
-} from '../../../runtime/central/deployments/record-progress.ts'
-import { startCheckpointer } from '../../../runtime/central/operations/journal-upkeep.ts'
-import { TestEngine } from '../../../runtime/engine/engine.test.kit.ts'
+} from '../../../runtime/server/central/deployments/record-progress.ts'
+import { startCheckpointer } from '../../../runtime/server/central/operations/journal-upkeep.ts'
+import { TestEngine } from '../../../runtime/core/leader/engine.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
-import { contextAt } from '../../../runtime/kernel/actor-record.ts'
-import type { TaskResult } from '../../../runtime/links/runner-protocol.ts'
-import { silentLogger } from '../../../runtime/ports/logger.ts'
-import { SeededRandom } from '../../../runtime/ports/seeded-random.ts'
+import { contextAt } from '../../../runtime/core/kernel/actor-record.ts'
+import type { TaskResult } from '../../../runtime/network/links/runner-protocol.ts'
+import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
+import { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
 import type { BenchContext } from '../bench.ts'
 
 export const NETWORK = '/platform/network'

@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline'
-import { startCentral } from '../../../runtime/central/start-central.ts'
-import { noFaults } from '../../../runtime/ports/fault-points.ts'
-import { silentLogger } from '../../../runtime/ports/logger.ts'
-import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
-import { nodeRandom } from '../../../runtime/ports/node/node-random.ts'
+import { startCentral } from '../../../runtime/server/central/start-central.ts'
+import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
+import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 
 // weighed-central DIR HTTP LINK: what `konor up` runs. A line `weigh` on its standard input has it collect its garbage
 // (under --expose-gc) and write what memory it then has as one line of JSON.

@@ -1,5 +1,5 @@
-import type { RehearsalEnd } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
-import type { Quantiles, RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
+import type { RehearsalEnd } from '../../../runtime/core/rehearsals/rehearsal-outcome.ts'
+import type { Quantiles, RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
 
 /** Computing takes no time in a rehearsal, and a real process starts sooner or later than it was meant to. */
 export const SLACK_MS = 500

@@ -1,6 +1,6 @@
-import { SeededRandom } from '../../../runtime/ports/seeded-random.ts'
-import type { Strike } from '../../../runtime/rehearsals/rehearsal-spec.ts'
-import { strikeText } from '../../../runtime/rehearsals/strike.ts'
+import { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
+import type { Strike } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { strikeText } from '../../../runtime/core/rehearsals/strike.ts'
 
 export const NODES = ['n1', 'n2', 'n3', 'n4'] as const
 

@@ -1,4 +1,4 @@
-import type { GossipRandom } from '../../../runtime/gossip/core/config.ts'
+import type { GossipRandom } from '../../../runtime/network/gossip/core/config.ts'
 import type { Participant, Wire } from '../world.ts'
 import {
   confirm,

@@ -1,5 +1,5 @@
-import { Feistel } from '../../../runtime/gossip/core/probe-order.ts'
-import type { GossipRandom } from '../../../runtime/gossip/core/config.ts'
+import { Feistel } from '../../../runtime/network/gossip/core/probe-order.ts'
+import type { GossipRandom } from '../../../runtime/network/gossip/core/config.ts'
 
 /** memberlist's round: the whole list is shuffled anew for each pass. */
 export class ShuffledRound {

@@ -1,5 +1,5 @@
 import type { PublishOutcome, PutOutcome } from '../../../runtime/journal/stream/log-service.ts'
-import type { SeededRandom } from '../../../runtime/ports/seeded-random.ts'
+import type { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from '../machine.ts'
 import type { Network } from '../network.ts'
 import type { Program } from '../program.ts'

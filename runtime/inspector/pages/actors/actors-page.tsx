@@ -1,6 +1,6 @@
 import { explainKind } from '../../../../actors/vocabulary/address.ts'
-import type { ActorView } from '../../../control/actor-views.ts'
-import type { RecordsView, RecordView } from '../../../control/record-views.ts'
+import type { ActorView } from '../../../core/contract/actor-views.ts'
+import type { RecordsView, RecordView } from '../../../core/contract/record-views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { momentOf, useMoment } from '../../data/moment.ts'

@@ -1,4 +1,4 @@
-import type { RecordDetailView } from '../../../control/record-views.ts'
+import type { RecordDetailView } from '../../../core/contract/record-views.ts'
 
 type Message = RecordDetailView['messages'][number]
 

@@ -1,8 +1,8 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
-import type { DrawnState } from '../../../drawing/chart-drawing.ts'
-import { type GraphNode, LETTER, LINE } from '../../../drawing/chart-graph.ts'
-import { Arrowheads, Words } from '../../chart/chart-picture.tsx'
-import { keepInView, usePlaced } from '../../chart/statechart.tsx'
+import type { DrawnState } from '../../../core/drawing/chart-drawing.ts'
+import { type GraphNode, LETTER, LINE } from '../../../core/drawing/chart-graph.ts'
+import { Arrowheads, Words } from '../../statechart/chart-picture.tsx'
+import { keepInView, usePlaced } from '../../statechart/statechart.tsx'
 import { addressHref } from '../../parts/words.ts'
 import type { Party, Telling } from './fold-messages.ts'
 

@@ -1,4 +1,4 @@
-import type { EventView } from '../../../control/views.ts'
+import type { EventView } from '../../../core/contract/views.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { useMoment } from '../../data/moment.ts'
 import { clockTime, seqOf } from '../../parts/words.ts'

@@ -1,4 +1,4 @@
-import type { AppView } from '../../../control/fleet-views.ts'
+import type { AppView } from '../../../core/contract/fleet-views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { AuditView, Page } from '../../../control/views.ts'
+import type { AuditView, Page } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { readBack } from '../../data/read-back.ts'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { MomentView } from '../../../control/record-views.ts'
-import type { GroupView } from '../../../control/views.ts'
+import type { MomentView } from '../../../core/contract/record-views.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,17 +1,17 @@
-import type { MomentView } from '../../../control/record-views.ts'
-import type { EffectiveView, GroupNodeView, GroupView } from '../../../control/views.ts'
+import type { MomentView } from '../../../core/contract/record-views.ts'
+import type { EffectiveView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { momentOf } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Value } from '../../parts/covered.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { displayName } from '../../../control/display-name.ts'
+import { displayName } from '../../../core/contract/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { byName, fullText, keyHref, plural } from '../../parts/words.ts'
-import type { DiffView } from '../../../control/reads.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
 
 const THEN = { isAtItsOwnTime: true } as const
 

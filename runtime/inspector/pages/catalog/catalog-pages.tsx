@@ -1,4 +1,4 @@
-import type { OfferView } from '../../../control/deployment-views.ts'
+import type { OfferView } from '../../../core/contract/deployment-views.ts'
 import { useList } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,4 +1,4 @@
-import { isReference, OUTPUT_KEY } from '../../../manifest/output-references.ts'
+import { isReference, OUTPUT_KEY } from '../../../core/manifest/output-references.ts'
 import { valueOf } from '../config/typed-value.ts'
 
 type Json = Readonly<Record<string, unknown>>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
-import type { GroupView } from '../../../control/views.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { valueText } from '../../parts/words.ts'
 import { type Field, textOf } from './form-fields.ts'

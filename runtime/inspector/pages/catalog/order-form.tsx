@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { DeploymentView, OfferView } from '../../../control/deployment-views.ts'
+import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
 import type { Problem } from '../../data/api.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'

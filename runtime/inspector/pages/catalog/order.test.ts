@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { DeploymentView } from '../../../control/deployment-views.ts'
+import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import { fieldsOf } from './form-fields.ts'
 import { draftOf, orderCommand, orderOf } from './order.ts'
 

@@ -1,4 +1,4 @@
-import { type DeploymentView, isAsOrdered, type OfferView } from '../../../control/deployment-views.ts'
+import { type DeploymentView, isAsOrdered, type OfferView } from '../../../core/contract/deployment-views.ts'
 import type { Fault } from '../../data/api.ts'
 import { isInexact, isPlainKey, isReadOtherwise, isShort, quoted } from '../config/change-commands.ts'
 import { type Field, furtherOf, isMap, readField, referredIn, textOf } from './form-fields.ts'

@@ -1,4 +1,4 @@
-import type { QuotaView } from '../../../control/platform-views.ts'
+import type { QuotaView } from '../../../core/contract/platform-views.ts'
 import { useAll } from '../../app/list.ts'
 import { withQuery } from '../../app/route.ts'
 import { Panel } from '../../parts/panel.tsx'

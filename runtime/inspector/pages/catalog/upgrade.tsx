@@ -3,12 +3,12 @@ import {
   type UpgradeAction,
   upgradeTail,
   type UpgradeView,
-} from '../../../control/upgrade-views.ts'
+} from '../../../core/contract/upgrade-views.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { displayName } from '../../../control/display-name.ts'
+import { displayName } from '../../../core/contract/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'

@@ -1,6 +1,6 @@
-import type { EntryDiff } from '../../../control/views.ts'
-import { isSealed } from '../../../sealing/sealed-value.ts'
-import { looksSecret } from '../../../manifest/looks-secret.ts'
+import type { EntryDiff } from '../../../core/contract/views.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import { looksSecret } from '../../../core/manifest/looks-secret.ts'
 import { isTypedSecret, type TypedText, valueOf } from './typed-value.ts'
 
 /** What somebody typed and has not applied: by key; null removes it. */

@@ -1,4 +1,4 @@
-import type { GroupView, HistoryView } from '../../../control/views.ts'
+import type { GroupView, HistoryView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'

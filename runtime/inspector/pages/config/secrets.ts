@@ -1,6 +1,6 @@
-import type { Schema } from '../../../manifest/json-schema.ts'
-import { notesOf } from '../../../manifest/schema-notes.ts'
-import { isSealed } from '../../../sealing/sealed-value.ts'
+import type { Schema } from '../../../core/manifest/json-schema.ts'
+import { notesOf } from '../../../core/manifest/schema-notes.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { useResource } from '../../data/resource.ts'
 import type { SetPage } from './set-page.ts'
 

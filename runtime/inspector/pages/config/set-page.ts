@@ -1,4 +1,4 @@
-import type { PathView } from '../../../control/views.ts'
+import type { PathView } from '../../../core/contract/views.ts'
 import type { Change } from './change-commands.ts'
 
 /** A path as REST answers it: its keys, page by page. */

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { RunningView } from '../../../control/views.ts'
+import type { RunningView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { namesText } from '../../parts/words.ts'
 import type { SetPage } from './set-page.ts'

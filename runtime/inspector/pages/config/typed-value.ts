@@ -1,4 +1,4 @@
-import { isSecretName, looksSecret } from '../../../manifest/looks-secret.ts'
+import { isSecretName, looksSecret } from '../../../core/manifest/looks-secret.ts'
 
 /** A value while somebody types it: its text, and what the text stands for. */
 export interface TypedText {

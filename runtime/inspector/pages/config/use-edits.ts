@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { EntryDiff } from '../../../control/views.ts'
+import type { EntryDiff } from '../../../core/contract/views.ts'
 import { useKept } from '../../data/kept.ts'
 import { useMoment } from '../../data/moment.ts'
 import { begunFrom, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'

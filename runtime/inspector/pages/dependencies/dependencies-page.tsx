@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { DependenciesView, DependencyNode, Touched } from '../../../control/platform-views.ts'
+import type { DependenciesView, DependencyNode, Touched } from '../../../core/contract/platform-views.ts'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'

@@ -1,12 +1,12 @@
 import { type ComponentChild, h } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type { DependenciesView } from '../../../control/platform-views.ts'
-import type { Placed } from '../../../drawing/chart-drawing.ts'
-import { offerOf, pictureOf } from '../../../drawing/dependency-picture.ts'
-import { type Box, folderOf } from '../../../drawing/fold-dependencies.ts'
-import type { Shape } from '../../../drawing/shapes.ts'
+import type { DependenciesView } from '../../../core/contract/platform-views.ts'
+import type { Placed } from '../../../core/drawing/chart-drawing.ts'
+import { offerOf, pictureOf } from '../../../core/drawing/dependency-picture.ts'
+import { type Box, folderOf } from '../../../core/drawing/fold-dependencies.ts'
+import type { Shape } from '../../../core/drawing/shapes.ts'
 import { withQuery } from '../../app/route.ts'
-import { placeInWorker } from '../../chart/statechart.tsx'
+import { placeInWorker } from '../../statechart/statechart.tsx'
 import { deploymentHref } from '../../parts/words.ts'
 
 /** Smaller than this its letters cannot be read: a wider picture scrolls. */

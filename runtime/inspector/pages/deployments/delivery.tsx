@@ -1,4 +1,4 @@
-import type { DeliveryView } from '../../../control/deployment-views.ts'
+import type { DeliveryView } from '../../../core/contract/deployment-views.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'

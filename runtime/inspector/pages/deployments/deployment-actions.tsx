@@ -1,4 +1,8 @@
-import type { DeploymentAction, DeploymentView, EnginePlanView } from '../../../control/deployment-views.ts'
+import type {
+  DeploymentAction,
+  DeploymentView,
+  EnginePlanView,
+} from '../../../core/contract/deployment-views.ts'
 import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'

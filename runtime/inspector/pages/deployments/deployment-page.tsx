@@ -6,9 +6,9 @@ import {
   type DeploymentView,
   type EnginePlanView,
   type OfferView,
-} from '../../../control/deployment-views.ts'
-import type { JobView } from '../../../control/views.ts'
-import { looksSecret } from '../../../manifest/looks-secret.ts'
+} from '../../../core/contract/deployment-views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import { looksSecret } from '../../../core/manifest/looks-secret.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { useStore } from '../../data/store.ts'

@@ -2,7 +2,7 @@ import {
   DEPLOYMENT_TONES,
   type DeploymentsView,
   type DeploymentView,
-} from '../../../control/deployment-views.ts'
+} from '../../../core/contract/deployment-views.ts'
 import { Status } from '../../parts/status.tsx'
 import { capital } from '../../parts/words.ts'
 

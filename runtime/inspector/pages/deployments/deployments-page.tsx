@@ -4,7 +4,7 @@ import {
   type DeploymentsView,
   type DeploymentView,
   type OfferView,
-} from '../../../control/deployment-views.ts'
+} from '../../../core/contract/deployment-views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'

@@ -4,7 +4,7 @@ import {
   noteText,
   type ResourceChange,
 } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { EnginePlanView } from '../../../control/deployment-views.ts'
+import type { EnginePlanView } from '../../../core/contract/deployment-views.ts'
 import { plural } from '../../parts/words.ts'
 
 /** An engine's plan: what would be lost, the other changes, and its own text. */

@@ -1,5 +1,5 @@
 import { Fragment } from 'preact'
-import type { DeploymentView } from '../../../control/deployment-views.ts'
+import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { deploymentHref } from '../../parts/words.ts'
 

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import type { CourseView, CourseWave, NodeWay } from '../../../control/course-views.ts'
-import { isTrouble, type Standing, STANDINGS } from '../../../control/standing.ts'
+import type { CourseView, CourseWave, NodeWay } from '../../../core/contract/course-views.ts'
+import { isTrouble, type Standing, STANDINGS } from '../../../core/contract/standing.ts'
 import { useMoment } from '../../data/moment.ts'
 import { Shape } from '../../parts/status.tsx'
 import { clockTime, plural } from '../../parts/words.ts'

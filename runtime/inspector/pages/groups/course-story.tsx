@@ -1,4 +1,4 @@
-import type { CourseCheck, CourseDecision, CourseView } from '../../../control/course-views.ts'
+import type { CourseCheck, CourseDecision, CourseView } from '../../../core/contract/course-views.ts'
 import { Shape, type Tone } from '../../parts/status.tsx'
 import { clockTime, plural, span } from '../../parts/words.ts'
 

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Standing } from '../../../control/standing.ts'
+import type { Standing } from '../../../core/contract/standing.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { clockTime } from '../../parts/words.ts'
 import { StandingTag } from '../nodes/standings.tsx'

@@ -1,5 +1,5 @@
-import type { GroupView } from '../../../control/views.ts'
-import { spreadOf } from '../../../kinds/group/spread.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
+import { spreadOf } from '../../../core/kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'

@@ -1,5 +1,5 @@
-import type { GroupView } from '../../../control/views.ts'
-import { isSpread } from '../../../kinds/group/spread.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
+import { isSpread } from '../../../core/kinds/group/spread.ts'
 
 export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'

@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../control/views.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { plural } from '../../parts/words.ts'
 

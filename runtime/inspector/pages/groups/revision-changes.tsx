@@ -1,5 +1,5 @@
-import type { DiffView } from '../../../control/reads.ts'
-import type { RevisionView } from '../../../control/views.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
+import type { RevisionView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'

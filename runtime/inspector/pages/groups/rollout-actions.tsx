@@ -1,5 +1,5 @@
-import type { GroupView } from '../../../control/views.ts'
-import { canKeepRunning } from '../../../kinds/group/held.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
+import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { send, type Write } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'

@@ -1,5 +1,5 @@
-import type { GroupView, JobView } from '../../../control/views.ts'
-import { canKeepRunning } from '../../../kinds/group/held.ts'
+import type { GroupView, JobView } from '../../../core/contract/views.ts'
+import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { useResource } from '../../data/resource.ts'
 import { Shape } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'

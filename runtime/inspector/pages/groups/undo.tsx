@@ -1,5 +1,5 @@
-import type { DiffView } from '../../../control/reads.ts'
-import type { GroupView } from '../../../control/views.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { useMoment } from '../../data/moment.ts'

@@ -1,4 +1,4 @@
-import type { CourseView } from '../../../control/course-views.ts'
+import type { CourseView } from '../../../core/contract/course-views.ts'
 import { getJson } from '../../data/api.ts'
 import { type Resource, useResource } from '../../data/resource.ts'
 

@@ -1,4 +1,4 @@
-import type { JobView } from '../../../control/views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
 import { namesText } from '../../parts/words.ts'
 
 /** The groups and deployments of a job. */

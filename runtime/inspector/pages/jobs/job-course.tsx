@@ -1,4 +1,4 @@
-import type { GroupView, JobView } from '../../../control/views.ts'
+import type { GroupView, JobView } from '../../../core/contract/views.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Course } from '../groups/course.tsx'

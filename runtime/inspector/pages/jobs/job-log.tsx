@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { JobLogView } from '../../../control/deployment-views.ts'
+import type { JobLogView } from '../../../core/contract/deployment-views.ts'
 import { useResource } from '../../data/resource.ts'
 import { OnlyNow } from '../../parts/action.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'

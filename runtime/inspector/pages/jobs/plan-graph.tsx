@@ -1,5 +1,5 @@
-import type { Plan } from '../../../planner/plan.ts'
-import type { StepView } from '../../../control/views.ts'
+import type { Plan } from '../../../core/planner/plan.ts'
+import type { StepView } from '../../../core/contract/views.ts'
 import { plural } from '../../parts/words.ts'
 
 const BOX = { width: 260, height: 34 } as const

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { ApiKeyView, NewApiKey } from '../../../control/access-views.ts'
-import type { DocumentView } from '../../../control/views.ts'
+import type { ApiKeyView, NewApiKey } from '../../../core/contract/access-views.ts'
+import type { DocumentView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { session, useHindranceAt } from '../../data/session.ts'

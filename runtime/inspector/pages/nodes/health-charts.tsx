@@ -1,5 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks'
-import type { HealthBucketView } from '../../../control/analytics-views.ts'
+import type { HealthBucketView } from '../../../core/contract/analytics-views.ts'
 import { Table } from '../../parts/table.tsx'
 import { clockTime } from '../../parts/words.ts'
 

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { NodeMapPart, NodeMapView } from '../../../control/course-views.ts'
-import { isTrouble, type Standing } from '../../../control/standing.ts'
+import type { NodeMapPart, NodeMapView } from '../../../core/contract/course-views.ts'
+import { isTrouble, type Standing } from '../../../core/contract/standing.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'

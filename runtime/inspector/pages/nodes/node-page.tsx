@@ -1,6 +1,6 @@
 import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
-import type { NodeHealthView } from '../../../control/analytics-views.ts'
-import type { NodeView } from '../../../control/views.ts'
+import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
+import type { NodeView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
-import type { NodeView } from '../../../control/views.ts'
-import { troubleOf } from '../../../kinds/group/spread.ts'
+import type { NodeView } from '../../../core/contract/views.ts'
+import { troubleOf } from '../../../core/kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'

@@ -1,4 +1,4 @@
-import type { NodeView } from '../../../control/views.ts'
+import type { NodeView } from '../../../core/contract/views.ts'
 
 const LASTING = new Set<NodeView['lifecycle']>(['operating', 'draining', 'left'])
 

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { StandingCounts } from '../../../control/course-views.ts'
-import { type Standing, STANDINGS } from '../../../control/standing.ts'
-import { displayName } from '../../../control/display-name.ts'
+import type { StandingCounts } from '../../../core/contract/course-views.ts'
+import { type Standing, STANDINGS } from '../../../core/contract/standing.ts'
+import { displayName } from '../../../core/contract/display-name.ts'
 import '../../styles/rollout.css'
 
 type Form = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'

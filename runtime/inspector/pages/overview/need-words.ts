@@ -1,5 +1,5 @@
-import { pageOfSubject } from '../../../control/inspector-sections.ts'
-import type { CaseView, NeedKind } from '../../../control/overview-views.ts'
+import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
+import type { CaseView, NeedKind } from '../../../core/contract/overview-views.ts'
 import { deploymentHref, offerHref } from '../../parts/words.ts'
 
 /** How the overview speaks of a kind of need, and where it leads. */

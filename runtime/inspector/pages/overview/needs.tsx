@@ -4,7 +4,7 @@ import {
   type NeedKind,
   type NeedsView,
   type NeedView,
-} from '../../../control/overview-views.ts'
+} from '../../../core/contract/overview-views.ts'
 import { Reason, Shape } from '../../parts/status.tsx'
 import { Changed, Steer } from '../../parts/steer.tsx'
 import { Time } from '../../parts/time.tsx'

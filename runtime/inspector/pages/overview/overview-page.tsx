@@ -1,5 +1,5 @@
-import type { OverviewView } from '../../../control/overview-views.ts'
-import type { JobView } from '../../../control/views.ts'
+import type { OverviewView } from '../../../core/contract/overview-views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,7 +1,7 @@
 import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
 import { checkMachine } from '../../../../policies/kit/check-machine.ts'
 import { type Fields, isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
-import type { PolicyView } from '../../../control/views.ts'
+import type { PolicyView } from '../../../core/contract/views.ts'
 import type * as Yaml from 'yaml'
 
 /** What would declare a policy. The name of a built-in one is taken, so a copy of it gets another. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { PoliciesVerdict, Scene, SceneStanding } from '../../../control/verdict-views.ts'
-import { StepList, Stepper } from '../../chart/stepper.tsx'
+import type { PoliciesVerdict, Scene, SceneStanding } from '../../../core/contract/verdict-views.ts'
+import { StepList, Stepper } from '../../statechart/stepper.tsx'
 import { type Problem, problemOf, send } from '../../data/api.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { SourceState, SourceStatus, SourceView, SyncView } from '../../../control/source-views.ts'
+import type { SourceState, SourceStatus, SourceView, SyncView } from '../../../core/contract/source-views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'

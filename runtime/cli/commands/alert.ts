@@ -1,0 +1,47 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { AlertTestView } from '../../core/contract/analytics-views.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+
+/** `konor alert test`. */
+export function declareAlert(program: Command): void {
+  const alert = program.command('alert').summary('test alert receivers')
+  alert.description(
+    'Test alert receivers. Configure receivers with konor up --alert-receivers and --alert-webhook.',
+  )
+  const example = ['konor alert test', 'Check that every receiver accepts notifications'] as const
+  teach(alert, { examples: [example], next: 'konor get alerts.' })
+  const test = alert
+    .command('test')
+    .summary('send a test notification to each receiver')
+    .description(
+      'Send a test notification from the leader to each receiver and webhook, and print the responses. PagerDuty gets a trigger and a resolve event, which can page the on-call engineer. The command fails unless every receiver accepts the test.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const data = await session
+        .client('patient')
+        .write<{ readonly items: readonly AlertTestView[] }>('POST', '/api/v1/alerts/test')
+      const { items } = data
+      await session.print({
+        data,
+        names: items.map(({ receiver }) => `receiver/${receiver}`),
+        text: () => items.map(lineOf).join(''),
+      })
+      const failed = items.filter(({ taken }) => !taken).map(({ receiver }) => receiver)
+      if (failed.length > 0)
+        throw new KonorError(
+          'KONOR_ANALYTICS_WEBHOOK',
+          `the test notification failed for ${failed.join(', ')}`,
+          {
+            help: 'Fix the --alert-receivers file, send SIGHUP to central, and run the test again. Central does not retry a test.',
+          },
+        )
+    })
+  teach(test, { examples: [example], next: 'konor get alerts.' })
+}
+
+function lineOf({ receiver, type, taken, answer }: AlertTestView): string {
+  return `${taken ? 'ok    ' : 'FAILED'}  ${receiver} (${type}): ${answer}\n`
+}

@@ -1,0 +1,96 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DiffView, PlanView } from '../../core/contract/reads.ts'
+import type { JobView } from '../../core/contract/views.ts'
+import type { Body } from '../client/client.ts'
+import type { Query } from '../../client/requester.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
+import { finishWrite } from '../follow-job.ts'
+import { renderDiff } from '../output/render-diff.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+import { findHeld, refuseHeld, tellHeld } from '../output/held-text.ts'
+import { tellWarnings } from '../cli-io.ts'
+
+interface ApplyOptions {
+  readonly file: readonly string[]
+  readonly wait?: boolean
+  readonly dryRun?: boolean
+  readonly plan?: string
+  readonly onFailure?: string
+  readonly supersede?: boolean
+}
+
+export function declareApply(program: Command): void {
+  const verb = program
+    .command('apply')
+    .summary('apply manifests as one job')
+    .description(
+      'Apply manifests atomically, as one job, and roll out the changes. The modules of an Offer are uploaded with it.',
+    )
+    .addOption(fileOption())
+    .option('--wait', 'wait for the job; exit with code 8 if it does not succeed or an applied path is held')
+    .option('--dry-run', 'validate and print the changes without applying them')
+    .option('--plan <digest>', 'apply only if the plan has this digest (see `konor plan`)')
+    .option(
+      '--on-failure <mode>',
+      'keep | rollback-all: what happens to the other groups when one group fails',
+    )
+    .option(
+      '--supersede',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
+    )
+    .action(async (options: ApplyOptions, command: Command) => {
+      const session = await openSession(command)
+      const client = session.client()
+      const body = await manifestBody(options.file)
+      const query = {
+        plan: options.plan?.replace(/^plan\//, ''),
+        onFailure: options.onFailure,
+        supersede: options.supersede,
+      }
+      if (options.dryRun === true) {
+        await dryRun(session, body, { ...query, dryRun: true })
+        return session.io.note(
+          'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
+        )
+      }
+      const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
+      tellWarnings(session.io, job)
+      const isQuiet = session.settings.isOn('quiet') && options.wait !== true
+      const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
+      if (options.wait !== true) tellHeld(session, held)
+      await finishWrite(session, client, job, options)
+      if (options.wait === true) await refuseHeld(session, client, held)
+    })
+  teach(verb, {
+    examples: [
+      ['konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout'],
+      ['konor apply -f manifests/ --dry-run', 'Preview the changes in a directory'],
+      ['cat group.yaml | konor apply -f -', 'Apply from standard input'],
+    ],
+    next: 'konor rollout status GROUP, or konor get jobs.',
+  })
+}
+
+/** Prints what an apply of `body` would change; throws what would refuse it. */
+export async function dryRun(
+  session: Session,
+  body: Body,
+  query: Query,
+  route = '/api/v1/apply',
+): Promise<void> {
+  const dry = await session
+    .client(body)
+    .write<{ plan: PlanView; diff: DiffView }>('POST', route, { body, query })
+  await session.print({
+    data: dry,
+    names: [`plan/${dry.plan.digest}`],
+    text: () => `${renderDiff(dry.diff, session.io)}plan ${dry.plan.digest}\n`,
+  })
+  tellWarnings(session.io, dry.diff)
+  const denied = (dry.diff.deployments ?? []).flatMap(one =>
+    'denied' in one ? `${one.path}: ${one.denied?.join('; ')}` : [],
+  )
+  if (denied.length > 0) throw new KonorError('KONOR_ENGINE_RULE_DENIED', denied.join('; '))
+}

@@ -1,0 +1,289 @@
+import { createReadStream, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtemp, open } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import process from 'node:process'
+import type { Command } from 'commander'
+import { RING_FILE } from '../../server/central/keys/ring-file.ts'
+import { writeSecret } from '../../server/central/keys/secret-file.ts'
+import {
+  type BackupKeys,
+  decodeBackupStream,
+  encodeBackupStream,
+  isBackupStream,
+  parseKeys,
+} from '../../server/central/operations/backup-stream.ts'
+import { noteBackup } from '../../server/central/operations/last-backup.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { journalPaths } from '../../journal/journal-paths.ts'
+import type { JournalReport } from '../../journal/verify-journal.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
+import { dataDirOf, printReport } from './journal.ts'
+
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+interface DataOptions {
+  readonly data?: string
+}
+
+/** `konor backup` and `konor restore`. */
+export function declareBackup(program: Command): void {
+  const backup = program
+    .command('backup')
+    .summary("back up central's journal to a file")
+    .description(
+      "Back up central's journal, including its archives and blobs, to FILE, and its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes one stream to standard output that contains the journal and all keys, including values.keys. Central can keep running.",
+    )
+    .argument('<file>', 'new backup file, or - for standard output')
+    .option('--data <dir>', 'data directory')
+    .action(async (file: string, options: DataOptions, command: Command) => {
+      const session = await openSession(command)
+      const dataDir = dataDirOf(options)
+      const beganMs = nodeClock.wallMs()
+      await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
+      try {
+        noteBackup(dataDir, beganMs)
+      } catch (cause) {
+        const { code } = cause as NodeJS.ErrnoException
+        session.io.note(
+          `the backup succeeded, but central cannot record its time: cannot write to ${dataDir} (${code})`,
+        )
+      }
+    })
+  teach(backup, {
+    examples: [
+      ['konor backup monday.backup --data DIR', 'Back up before an upgrade'],
+      ['konor backup - > monday.backup', 'Stream the journal and keys, for example from a container'],
+    ],
+    next: 'konor journal verify FILE.',
+  })
+  declareRestore(program)
+}
+
+function declareRestore(program: Command): void {
+  const restore = program
+    .command('restore')
+    .summary('restore a backup into a data directory')
+    .description(
+      'Verify a backup and restore it as a new journal timeline. A central that starts on the restored data is in read-only recovery mode. It accepts no agents and no writes until a takeover.',
+    )
+    .argument('[file]', 'backup file, or - for standard input; omit it with --take-over to use existing data')
+    .option('--data <dir>', 'data directory to create; it must be empty or not exist')
+    .option('--take-over', 'end recovery mode, so that central accepts agents and writes at its next start')
+    .action(
+      async (
+        file: string | undefined,
+        options: DataOptions & { readonly takeOver?: boolean },
+        command: Command,
+      ) => {
+        const session = await openSession(command)
+        const dataDir = dataDirOf(options)
+        if (file !== undefined) await restoreInto(session, file, dataDir)
+        else if (options.takeOver !== true)
+          throw new KonorError('KONOR_CLI_USAGE', 'missing backup file: run konor restore FILE')
+        else if (!existsSync(journalPaths(dataDir).database))
+          throw new KonorError(
+            'KONOR_JOURNAL_MISSING',
+            `${dataDir} contains no journal: specify a backup file to restore`,
+          )
+        if (options.takeOver !== true)
+          return session.io.note(
+            'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over to perform it',
+          )
+        const { writeTakeOver } = await import('../../server/central/history/arrival-file.ts')
+        await writeTakeOver(dataDir)
+        session.io.note(
+          'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
+        )
+      },
+    )
+  teach(restore, {
+    examples: [
+      ['konor restore monday.backup --data NEW-DIR', 'Inspect a backup. The active central can keep running'],
+      ['konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central'],
+      ['konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -'],
+    ],
+    next: 'konor up --data NEW-DIR.',
+  })
+}
+
+async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
+  const keys = keysToBackUp(dataDir, keysOfBackup(file))
+  await printReport(session, await copyJournal(dataDir, file))
+  session.io.note(`backed up ${dataDir}`)
+  if (keys.write() > 0)
+    session.io.note(
+      `the keys are in ${keysOfBackup(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
+    )
+}
+
+async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
+  if (process.stdout.isTTY)
+    throw new KonorError('KONOR_CLI_USAGE', 'standard output is a terminal, and a backup is binary', {
+      help: 'Redirect it: `konor backup - > FILE`. With kubectl exec or docker exec, leave out -t.',
+    })
+  // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
+  const { report, backup } = await withTemporaryFile(async file => ({
+    report: await copyJournal(dataDir, file),
+    backup: await open(file, 'r'),
+  }))
+  try {
+    // Read after the journal, so that they include every key that sealed one of its values.
+    const keys = keysIn(dataDir, STREAM_KEY_FILES)
+    for await (const chunk of encodeBackupStream(backup, keys)) await writeOutput(chunk)
+    io.note(`backed up ${dataDir} to sequence ${report.toSeq}, timeline ${report.timeline}`)
+    if (report.isUnfinishedCopy === true) io.note('warning: the journal is an unfinished copy')
+    const [included, absent] = [Object.keys(keys), STREAM_KEY_FILES.filter(name => !(name in keys))]
+    if (included.length > 0) io.note(`the backup contains ${included.join(', ')}: store it as a secret`)
+    if (absent.length > 0) io.note(`not in ${dataDir}, so not in the backup: ${absent.join(', ')}`)
+  } finally {
+    await backup.close()
+  }
+}
+
+/** Other commands exit with 0 when their reader closes the pipe. An incomplete backup must fail. */
+function writeOutput(chunk: Uint8Array): Promise<void> {
+  process.stdout.removeAllListeners('error').on('error', () => {})
+  return new Promise((resolve, reject) => {
+    process.stdout.write(chunk, cause => {
+      if (!cause) return resolve()
+      const message = `the backup is incomplete: cannot write to standard output (${cause.message})`
+      const help = 'Discard the output. Check the command or the disk that receives it, then try again.'
+      reject(new KonorError('KONOR_JOURNAL_IO', message, { cause, help }))
+    })
+  })
+}
+
+async function copyJournal(dataDir: string, file: string): Promise<JournalReport> {
+  const { backupDataDirectory } = await import('../../journal/backup.ts')
+  try {
+    return await backupDataDirectory(dataDir, file)
+  } catch (cause) {
+    if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
+    throw new KonorError(cause.code, cause.message, {
+      cause,
+      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT DIR` first, then back up DIR.',
+    })
+  }
+}
+
+async function withTemporaryFile<Result>(use: (file: string) => Promise<Result>): Promise<Result> {
+  const folder = await mkdtemp(join(tmpdir(), 'konor-backup-')).catch((cause: NodeJS.ErrnoException) => {
+    throw new KonorError('KONOR_JOURNAL_IO', `cannot create a folder in ${tmpdir()} (${cause.code})`, {
+      cause,
+      help: 'Set TMPDIR to a writable folder with space for one copy of the journal.',
+    })
+  })
+  const remove = (): void => rmSync(folder, { recursive: true, force: true })
+  const interrupted = (signal: NodeJS.Signals): void => {
+    remove()
+    process.kill(process.pid, signal)
+  }
+  for (const signal of STOP_SIGNALS) process.once(signal, interrupted)
+  try {
+    return await use(join(folder, 'backup'))
+  } finally {
+    for (const signal of STOP_SIGNALS) process.off(signal, interrupted)
+    remove()
+  }
+}
+
+async function restoreInto(session: Session, source: string, dataDir: string): Promise<void> {
+  if (source === '-' && process.stdin.isTTY)
+    throw new KonorError('KONOR_CLI_USAGE', 'standard input is a terminal: run konor restore - < FILE')
+  // The restore of a file reports why that file cannot be read.
+  if (source !== '-' && !(await isBackupStream(source).catch(() => false)))
+    return restoreFile(session, source, keysBeside(source), dataDir)
+  await withTemporaryFile(async file => {
+    const stream = source === '-' ? process.stdin : createReadStream(source)
+    const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
+    const keys = await withCodedErrors(`write ${file}`, () => decodeBackupStream(stream, file))
+    await restoreFile(session, file, keys, dataDir)
+  })
+}
+
+async function restoreFile(session: Session, file: string, keys: BackupKeys, dataDir: string): Promise<void> {
+  const { restoreJournal } = await import('../../journal/restore.ts')
+  const head = await restoreJournal(file, dataDir, { clock: nodeClock, random: nodeRandom })
+  for (const name of STREAM_KEY_FILES) {
+    const encoded = keys[name]
+    if (encoded !== undefined) await writeSecret(dataDir, name, Buffer.from(encoded, 'base64'))
+  }
+  const text = `restored to sequence ${head.seq}, now timeline ${head.timeline}\n`
+  await session.print({ data: head, names: [`journal/${head.seq}`], text: () => text })
+  if (!KEY_FILES.some(name => name in keys))
+    session.io.note(
+      'the backup contains no keys: copy cluster.key and admin.key into the data directory before you start central',
+    )
+  if (!(RING_FILE in keys))
+    session.io.note('to decrypt sealed values, copy values.keys from the old data directory')
+  session.io.note('changes accepted after the backup are not in the restored data')
+  session.io.note(
+    'API keys that were revoked or rotated after the backup are valid again: see konor key ls and konor key rotate',
+  )
+}
+
+/** What a central's data directory holds beside its journal: without them its agents and callers do not know it. */
+const KEY_FILES = ['cluster.key', 'admin.key'] as const
+/** A stream is the only way out of a container, so it also carries the keys of sealed values. */
+const STREAM_KEY_FILES = [...KEY_FILES, RING_FILE]
+
+/** Where the keys of a backup are: beside it. */
+function keysOfBackup(backup: string): string {
+  return `${backup}.keys`
+}
+
+/** The keys of one data directory, on their way into a backup. */
+export interface KeysToBackUp {
+  /** Writes them, readable by their owner only. Answers how many there were. */
+  write(): number
+}
+
+/**
+ * Reads the keys before anything is copied, and throws `KONOR_JOURNAL_TARGET_EXISTS` when `file` holds others: a backup
+ * without its keys is found out when it is needed. The same keys may be there from the backup before.
+ */
+export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
+  const keys = keysIn(dataDir, KEY_FILES)
+  const found = Object.keys(keys)
+  const text = `${JSON.stringify(keys, null, 2)}\n`
+  const isThere = existsSync(file)
+  if (isThere && found.length > 0 && readKeys(file).toString('utf8') !== text)
+    throw new KonorError(
+      'KONOR_JOURNAL_TARGET_EXISTS',
+      `${file} already exists with different keys, which may belong to an older backup. Use another file name, or move that file`,
+    )
+  return {
+    write() {
+      if (found.length > 0 && !isThere) writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
+      return found.length
+    },
+  }
+}
+
+function keysIn(dataDir: string, names: readonly string[]): BackupKeys {
+  const found = names.filter(name => existsSync(join(dataDir, name)))
+  return Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
+}
+
+/** The keys in the file beside a backup; none if that file is absent. */
+function keysBeside(backup: string): BackupKeys {
+  const file = keysOfBackup(backup)
+  const keys = existsSync(file) ? parseKeys(readKeys(file)) : {}
+  if (keys !== undefined) return keys
+  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not contain central's keys`, {
+    help: '`konor backup` writes this file next to each backup. Copy the original file again.',
+  })
+}
+
+function readKeys(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (cause) {
+    throw unreadableFile(`cannot read ${file}`, cause)
+  }
+}

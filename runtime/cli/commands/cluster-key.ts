@@ -1,0 +1,47 @@
+import { open } from 'node:fs/promises'
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+
+export function declareClusterKey(program: Command): void {
+  const verb = program
+    .command('cluster-key')
+    .summary('create the shared key for a high availability cluster')
+    .description(
+      'Create the shared key for a high availability cluster. Anyone who has this key can act as a central of the cluster. Copy it only to the machines that run central.',
+    )
+    .argument('[file]', 'output file, readable only by its owner (default: standard output)')
+    .action(async (file: string | undefined, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const { newClusterKey } = await import('../../server/central/keys/cluster-keys.ts')
+      const key = newClusterKey(nodeRandom)
+      if (file === undefined) return void (await session.io.outWhenRead(key))
+      await writeNew(file, key)
+      session.io.note(`wrote ${file}: copy it to each machine that runs central`)
+    })
+  teach(verb, {
+    examples: [['konor cluster-key cluster.key', 'Create the key, once per cluster']],
+    next: 'konor up --journal nats://HOST:PORT --cluster-key cluster.key.',
+  })
+}
+
+/** Never over another one: a cluster whose key is lost must be joined anew by every agent. */
+async function writeNew(file: string, key: string): Promise<void> {
+  try {
+    const handle = await open(file, 'wx', 0o600)
+    try {
+      await handle.writeFile(key)
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+  } catch (cause) {
+    const isThere = (cause as NodeJS.ErrnoException).code === 'EEXIST'
+    const why = isThere
+      ? `${file} already exists, and a cluster key is never overwritten`
+      : `cannot write ${file}`
+    throw new KonorError('KONOR_CLI_USAGE', why, { cause })
+  }
+}

@@ -1,0 +1,284 @@
+import type { Command } from 'commander'
+import type { HistoryView, JobView, KeyView, PathView } from '../../core/contract/views.ts'
+import { type Client, jsonBody } from '../client/client.ts'
+import { RemoteError } from '../../client/remote-error.ts'
+import { finishEdit } from '../output/held-text.ts'
+import { configRoute } from '../resources/config-sets.ts'
+import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { inLines } from '../../../agent/run/read-group.ts'
+import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'
+import { renderHistory } from '../output/history-text.ts'
+import { renderTable } from '../output/print.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+import { type Edit, watchEdit } from '../tell-edit.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-entries.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { Query } from '../../client/requester.ts'
+import { declareConfigFiles } from './config-files.ts'
+import { declareConfigUndo } from './config-undo.ts'
+import { namesText } from '../output/render-diff.ts'
+
+interface ReadOptions {
+  readonly at?: string
+  readonly reveal?: boolean
+}
+
+interface WriteOptions {
+  readonly wait?: boolean
+  readonly string?: boolean
+  readonly seal?: boolean
+  readonly ifVersion?: string
+  readonly from?: string
+  readonly supersede?: boolean
+}
+
+export function declareConfig(program: Command): void {
+  const config = program.command('config').summary('read and change keys in a ConfigSet')
+  config.description('Read and change keys in a ConfigSet without a manifest. Each change runs as a job.')
+  declareRead(config)
+  declareWrites(config)
+  declareConfigUndo(config)
+  declareConfigFiles(config)
+  teach(config, {
+    examples: [
+      ['konor config set /teams/payments rate-limit=1000 --wait', 'Change one key and wait for the rollout'],
+    ],
+    next: 'konor rollout status GROUP.',
+  })
+}
+
+function declareRead(config: Command): void {
+  const get = config
+    .command('get')
+    .summary('print the entries of a ConfigSet, or one value')
+    .argument('<path>', 'PATH lists all entries; PATH/KEY prints only the value')
+    .option('--at <version>', 'read this version instead of the head')
+    .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
+    .action(async (path: string, { at, reveal }: ReadOptions, command: Command) => {
+      const session = await openSession(command)
+      return printConfig(session, session.client(), path, { version: at, reveal })
+    })
+  teach(get, {
+    examples: [
+      ['konor config get /teams/payments', 'List all entries'],
+      ['konor config get /teams/payments/rate-limit', 'Print one raw value'],
+      ['konor config get /teams/payments/password --reveal', 'Decrypt a sealed value'],
+    ],
+    next: 'konor config set PATH KEY=VALUE.',
+  })
+
+  const history = config
+    .command('history')
+    .summary('show the change history of a ConfigSet')
+    .argument('<path>', 'ConfigSet path')
+    .action(async (path: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const route = `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
+      const versions = await session.client().list<HistoryView>(route, { changes: true })
+      await session.print({
+        data: versions,
+        names: versions.map(({ version }) => `configset${path}@${version}`),
+        text: isWide => renderHistory(versions, isWide, session.io),
+      })
+    })
+  teach(history, {
+    examples: [
+      ['konor config history /teams/payments', 'List each change with its author and outcome, newest first'],
+    ],
+    next: 'konor config get PATH --at N.',
+  })
+}
+
+function declareWrites(config: Command): void {
+  const set = config
+    .command('set')
+    .summary('set keys in one job')
+    .argument('<path>', 'ConfigSet path')
+    .argument(
+      '<entries...>',
+      'KEY=VALUE, or KEY=@FILE to read the value from a file. 8080 is a number, true is a boolean and [1,2] is a list. 1.10 and 0042 are strings, because a number would lose digits. Any value that is not valid JSON is a string. Write \\= for = in a key',
+    )
+    .option('--string', 'treat every value as a literal string')
+    .option(
+      '--seal',
+      'seal these values and later values of the same keys; KEY without a value seals the current value',
+    )
+    .option('--no-seal', 'store the values as plain text, even if the keys were sealed')
+    .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
+    .option(
+      '--supersede',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
+    )
+    .option('--wait', 'wait for the job to finish')
+    .action(async (path: string, entries: readonly string[], options: WriteOptions, command: Command) => {
+      const asText = options.string === true
+      const there = options.seal === true ? entries.filter(entry => !entry.includes('=')) : []
+      const typed = entries.filter(entry => !there.includes(entry))
+      const set = typedEntries(typed, asText)
+      const named = [...there, ...Object.keys(set)]
+      const sealing = options.seal === undefined ? {} : { [options.seal ? 'seal' : 'unseal']: named }
+      const fromFile = keysFromFiles(typed, asText)
+      return change(command, { path, set, remove: [], ...sealing, fromFile }, options)
+    })
+  teach(set, {
+    examples: [
+      ['konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string'],
+      ['konor config set /teams/payments --string port=8080', 'Set a string that looks like a number'],
+      ['konor config set /teams/web nginx.conf=@nginx.conf', 'Store a whole file as one value'],
+      ['konor config set /teams/shop db-password=@password.txt --seal', 'Store a secret as a sealed value'],
+    ],
+    next: 'konor rollout status GROUP.',
+  })
+
+  const rm = config
+    .command('rm')
+    .summary('remove keys in one job')
+    .argument('<path>', 'ConfigSet path')
+    .argument('<keys...>', 'keys to remove')
+    .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
+    .option(
+      '--supersede',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
+    )
+    .option('--wait', 'wait for the job to finish')
+    .action(async (path: string, keys: readonly string[], options: WriteOptions, command: Command) =>
+      change(command, { path, set: {}, remove: keys, fromFile: new Set() }, options),
+    )
+  teach(rm, {
+    examples: [['konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal']],
+    next: 'konor rollout status GROUP.',
+  })
+}
+
+/** A path lists its keys; what is no path may be a key of the path above it. A slash at the end means the path. */
+async function printConfig(
+  session: Session,
+  client: Client,
+  path: string,
+  query: { readonly version: string | undefined; readonly reveal: boolean | undefined },
+): Promise<void> {
+  const { version } = query
+  let view: KeyView
+  try {
+    const entries = await client.list<EntryRow>(configRoute(path), query)
+    const data = Object.fromEntries(entries.map(({ key, value }) => [key, value]))
+    const names = entries.map(({ key }) => `${path.replace(/\/$/, '')}/${key}`)
+    if (version === undefined) {
+      const { running = [], warnings = {} } = await client.get<PathView>(configRoute(path), { limit: 1 })
+      for (const [key, warning] of Object.entries(warnings)) session.io.note(`${key} ${warning}`)
+      for (const one of running)
+        session.io.note(
+          `${listed(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
+        )
+    }
+    const rows = query.reveal === true ? entries : coveredEntries(entries)
+    const text = (isWide: boolean, isCovered: boolean): string =>
+      renderTable(isCovered ? rows : entries, entryColumns, isWide)
+    await session.print({ data, names, text })
+    const isText = session.format === 'table' || session.format === 'wide'
+    if (isText && session.io.covered && rows.some(({ isCovered }) => isCovered))
+      session.io.note(
+        `possible secrets are redacted on a terminal; read ${path}/KEY to show one, or use --reveal to show all`,
+      )
+    return
+  } catch (error) {
+    // Keys may have letters that no path has, as `DB_HOST` does.
+    if (!(error instanceof RemoteError && [400, 404].includes(error.problem.status))) throw error
+    view = await keyAt(client, path, query, error).catch(async (missing: unknown) => {
+      await noteChildPaths(session, client, path)
+      throw missing
+    })
+  }
+  for (const { groups, value } of view.running ?? [])
+    session.io.note(
+      `${listed(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, but the newest version has:`,
+    )
+  const text = textOf(view.value)
+  if (view.warning !== undefined) session.io.note(`${view.key} ${view.warning}`)
+  if (isSealed(view.value))
+    session.io.note(`this value is sealed; decrypt it with: konor config get ${path} --reveal`)
+  await session.print({ data: view, names: [path], text: () => inLines(text) })
+}
+
+/** A path that is not a ConfigSet can still be the prefix of some. */
+async function noteChildPaths({ io }: Session, client: Client, path: string): Promise<void> {
+  const query = { recursive: true }
+  const sets = await client.list<{ readonly path: string }>(configRoute(path), query).catch(() => [])
+  const prefix = `/${path.split('/').filter(Boolean).join('/')}/`
+  const below = sets.map(set => set.path).filter(one => one.startsWith(prefix))
+  if (below.length > 0) io.note(`ConfigSets under ${path}: ${namesText(below)}`)
+}
+
+/** Notes of a script end up in its log, which has more readers than its answer. */
+function runningText(key: string, value: unknown): string {
+  return looksSecret(key, value) ? 'another value' : `${key}=${textOf(value)}`
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : JSON.stringify(value)
+}
+
+/** Groups as the beginning of a sentence on what they run. */
+function listed(groups: readonly string[]): string {
+  return `${groups.join(', ')} ${groups.length === 1 ? 'runs' : 'run'}`
+}
+
+async function change(command: Command, edit: Edit, options: WriteOptions): Promise<void> {
+  const { path, set, remove, seal, unseal, fromFile } = edit
+  const session = await openSession(command)
+  const client = session.client()
+  const { ifVersion, from, supersede } = options
+  for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
+    if (version !== undefined) versionIn(flag, version)
+  if (options.string !== true)
+    for (const [key, value] of Object.entries(set)) {
+      const number = fromFile.has(key) ? undefined : lostNumber(value)
+      if (number !== undefined)
+        session.io.note(
+          `${key} is stored as the string "${String(value)}", because as a number it would become ${number}`,
+        )
+    }
+  const tell = await watchEdit(session, client, edit)
+  const job = await client.write<JobView>('PATCH', configRoute(path), {
+    body: jsonBody({ set, remove, seal, unseal }),
+    query: { from, supersede },
+    ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
+  })
+  await tell(job)
+  tellWarnings(session.io, job)
+  await finishEdit(session, client, job, path, options)
+}
+
+/** The address of one key, whatever is in its name. */
+function keyRoute(path: string, key: string): string {
+  return `${configRoute(path)}${encodeURIComponent(key)}`
+}
+
+/**
+ * The key that `PATH/KEY` names. Keys of existing files have slashes, too: then it is the one of the longest path that
+ * has it. When there is none, it throws what central says of the longest path, or `noPath` where no part is a path.
+ */
+export async function keyAt(
+  client: Client,
+  named: string,
+  query: Query,
+  noPath: RemoteError,
+): Promise<KeyView> {
+  let absent: RemoteError | undefined
+  for (let at = named.lastIndexOf('/', named.length - 2); at > 0; at = named.lastIndexOf('/', at - 1)) {
+    const path = named.slice(0, at)
+    if (!isPath(`/${path.replace(/^\//, '')}`)) continue
+    try {
+      return await client.get<KeyView>(keyRoute(path, named.slice(at + 1)), query)
+    } catch (error) {
+      if (!(error instanceof RemoteError && error.problem.status === 404)) throw error
+      absent ??= error
+    }
+  }
+  throw absent ?? noPath
+}

@@ -1,0 +1,70 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { JobView } from '../../core/contract/views.ts'
+import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { finishWrite } from '../follow-job.ts'
+import { openSession } from '../session.ts'
+import { takenBy, thingNamed } from '../resources/things.ts'
+
+interface DeleteOptions {
+  readonly wait?: boolean
+  readonly force?: boolean
+  readonly forget?: boolean
+}
+
+const FORCED = new Set(['configset', 'group', 'namespace'])
+
+export function declareDelete(program: Command, parts: ProgramParts): void {
+  const things = takenBy('delete', parts.things)
+  const names = things.map(({ singular }) => singular)
+  const verb = program
+    .command('delete')
+    .summary('delete a resource')
+    .description(
+      `Delete one ${names.slice(0, -1).join(', ')} or ${names.at(-1)}. Central rejects the deletion of a resource that is in use, such as a ConfigSet that a group lists, a group that has nodes, or the only Namespace that protects a path.`,
+    )
+    .argument('<kind>', names.join(' | '))
+    .argument('<name>', 'resource name, or the path of a ConfigSet or deployment')
+    .option(
+      '--force',
+      "delete the resource even if it is in use. Processes lose the entries of a ConfigSet or group, and a Namespace's paths become open to every API key",
+    )
+    .option(
+      '--forget',
+      'remove a deployment without running its engine. Its infrastructure may continue to exist',
+    )
+    .option('--wait', 'wait for the job to finish')
+    .action(async (kindName: string, name: string, options: DeleteOptions, command: Command) => {
+      const session = await openSession(command)
+      const thing = thingNamed(kindName, things)
+      if (options.forget === true && thing.singular !== 'deployment')
+        throw new KonorError('KONOR_CLI_USAGE', '--forget applies only to a deployment')
+      const client = session.client()
+      const job = await client.write<JobView | undefined>('DELETE', thing.route(name), {
+        // Nodes and tokens go without it, and their routes do not know the word.
+        query: { force: FORCED.has(thing.singular) ? options.force : undefined, forget: options.forget },
+      })
+      if (job !== undefined) {
+        if (options.forget === true) tellWarnings(session.io, job)
+        else if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
+          session.io.note(
+            `nothing is destroyed until a publisher approves the plan; review it with: konor rollout status ${name}`,
+          )
+        await finishWrite(session, client, job, options)
+        return
+      }
+      const data = { kind: thing.singular, name, deleted: true }
+      const named = `${thing.singular}/${name}`
+      await session.print({ data, names: [named], text: () => `${named} deleted\n` })
+    })
+  offerWords(verb, names)
+  teach(verb, {
+    examples: [
+      ['konor delete group payments-old --wait', 'Delete a group that has no nodes'],
+      ['konor delete configset /teams/payments/old', 'Delete a ConfigSet'],
+      ['konor delete deployment /shop/orders-db', 'Destroy a deployment after a publisher approves the plan'],
+    ],
+    next: 'konor get KIND.',
+  })
+}

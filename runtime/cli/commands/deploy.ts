@@ -1,0 +1,177 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { DeploymentView, OfferView } from '../../core/contract/deployment-views.ts'
+import type { JobView } from '../../core/contract/views.ts'
+import { deploymentDocument } from '../../core/manifest/documents-in.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { jsonBody } from '../client/client.ts'
+import { unlessMissing } from '../../client/remote-error.ts'
+import { finishWrite } from '../follow-job.ts'
+import { chosenIn, droppedEntries } from '../offer-form.ts'
+import { openSession } from '../session.ts'
+import { catalog, deployments } from '../resources/deployments.ts'
+import { typedEntries, versionIn } from '../typed-entries.ts'
+import { teach } from '../verb.ts'
+import { dryRun } from './apply.ts'
+import { readState } from './state.ts'
+
+interface DeployOptions {
+  readonly for?: readonly string[]
+  readonly share?: readonly string[]
+  readonly from?: readonly string[]
+  readonly label?: readonly string[]
+  readonly prefix?: string
+  readonly upgrade?: string
+  readonly offerVersion?: string
+  readonly state?: string
+  readonly adopt?: string
+  readonly replace?: readonly string[]
+  readonly forceConflicts?: boolean
+  readonly dryRun?: boolean
+  readonly wait?: boolean
+}
+
+export function declareDeploy(program: Command): void {
+  const verb = program
+    .command('deploy')
+    .summary('deploy an offer from the catalog')
+    .description(
+      "Create or update a deployment of an offer. Pass all form values each time. Groups, teams, prefix, labels, --upgrade and a pinned version keep their previous values unless you pass them. Pass '' to clear --for, --share, --prefix or --upgrade. With -o yaml, the command prints the manifest instead of applying it.",
+    )
+    .argument('<offer>', 'offer name, as listed by konor get catalog')
+    .argument('<path>', 'path of the deployment and of the ConfigSet that holds its outputs')
+    .argument(
+      '[entries...]',
+      "KEY=VALUE for the fields of the offer's form; server.retention=30d sets a nested field",
+    )
+    .option(
+      '--from <key=path#output>',
+      'set a field to an output of another deployment (repeatable)',
+      repeated,
+    )
+    .option('--for <group...>', 'groups that receive the outputs')
+    .option('--prefix <text>', 'prefix for each output name')
+    .option('--share <team...>', 'teams whose deployments may reference the outputs')
+    .option('--label <name=value>', 'set a label (repeatable)', repeated)
+    .option('--offer-version <version>', 'pin this version of the offer: a number, or latest')
+    .option(
+      '--upgrade <when>',
+      'first: upgrade this deployment before all others; never: exclude it from offer upgrades',
+    )
+    .option('--state <file>', 'start from this existing state; - reads standard input')
+    .option('--adopt <name>', 'start from this existing Helm release')
+    .option(
+      '--replace <address>',
+      'destroy this resource and create it again, after approval (repeatable)',
+      repeated,
+    )
+    .option('--force-conflicts', 'take over Kubernetes fields that another manager owns, after approval')
+    .option('--dry-run', 'validate and print the engine plan without deploying')
+    .option(
+      '--wait',
+      'wait for the deployment and the rollout of its outputs; exit with code 8 if either does not succeed',
+    )
+    .action(deploy)
+  teach(verb, {
+    examples: [
+      [
+        'konor deploy postgres /shop/orders-db size=small --for shop --wait',
+        'Deploy a database for the group shop',
+      ],
+      [
+        'konor deploy postgres /shop/orders-db --from network=/platform/network#id',
+        'Use an output of another deployment',
+      ],
+      ['konor deploy postgres /shop/orders-db size=large --dry-run', 'Preview an update'],
+      ['konor deploy postgres /shop/orders-db --state terraform.tfstate', 'Adopt an existing database'],
+      ['konor deploy postgres /shop/orders-db size=small -o yaml', 'Print the manifest to store in Git'],
+    ],
+    next: 'konor describe deployment PATH.',
+  })
+}
+
+async function deploy(
+  uses: string,
+  path: string,
+  entries: readonly string[],
+  options: DeployOptions,
+  command: Command,
+): Promise<void> {
+  const session = await openSession(command)
+  const { io } = session
+  if (!isPath(path))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `${JSON.stringify(path)}: expected a path such as /shop/orders-db`,
+    )
+  const client = session.client()
+  const offer = await client.get<OfferView>(catalog.route(uses))
+  const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
+  // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
+  const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
+  const chosen = chosenIn(offer.form, [...entries, ...strays], options.from)
+  const order = {
+    path,
+    labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
+    uses,
+    version: pinOf(options.offerVersion, offer, before),
+    with: chosen,
+    for: namesIn(options.for) ?? before?.for,
+    share: namesIn(options.share) ?? before?.share,
+    prefix: options.prefix ?? before?.prefix,
+    upgrade: options.upgrade ?? before?.upgrade,
+  }
+  const document = deploymentDocument(order)
+  const once = await oneTimeOptions(options)
+  for (const entry of droppedEntries(before?.with ?? {}, chosen))
+    io.note(`warning: ${entry} was set before and is omitted now`)
+  if (session.format === 'yaml') {
+    if (once !== undefined)
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        '-o yaml cannot be combined with --state, --adopt, --replace or --force-conflicts',
+      )
+    await session.print({ data: document, names: [], text: () => '' })
+    return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
+  }
+  // A plain order goes as a manifest, which every release of central accepts.
+  const body = jsonBody(
+    once === undefined
+      ? document
+      : { ...order, ...once, upgrade: order.upgrade || undefined, prefix: order.prefix || undefined },
+  )
+  if (options.dryRun === true) {
+    await (once
+      ? dryRun(session, body, {}, '/api/v1/deploy/preview')
+      : dryRun(session, body, { dryRun: true }))
+    return io.note('dry run: nothing was deployed')
+  }
+  const job = await client.write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
+  tellWarnings(io, job)
+  await finishWrite(session, client, job, options)
+}
+
+async function oneTimeOptions({ state, adopt, replace, forceConflicts }: DeployOptions) {
+  const given = {
+    adopt,
+    replace,
+    forceConflicts,
+    state: state === undefined ? state : await readState(state),
+  }
+  return Object.values(given).some(value => value !== undefined) ? given : undefined
+}
+
+function repeated(one: string, before: readonly string[] = []): readonly string[] {
+  return [...before, one]
+}
+
+function namesIn(words: readonly string[] | undefined): readonly string[] | undefined {
+  const names = words?.filter(word => !word.includes('=')).flatMap(word => word.split(','))
+  return names === undefined || names.length === 0 ? undefined : [...new Set(names.filter(Boolean))]
+}
+
+function pinOf(given: string | undefined, offer: OfferView, before?: DeploymentView): number | undefined {
+  if (given !== undefined) return given === 'latest' ? offer.version : versionIn('--offer-version', given)
+  return before?.pinned === true && before.uses === offer.name ? before.version : undefined
+}

@@ -1,0 +1,41 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { openSession } from '../session.ts'
+import { takenBy, thingNamed } from '../resources/things.ts'
+import { sequence } from './journal.ts'
+
+export function declareDescribe(program: Command, parts: ProgramParts): void {
+  const things = takenBy('describe', parts.things)
+  const names = things.map(({ singular }) => singular)
+  const verb = program
+    .command('describe')
+    .summary('show the details of a resource')
+    .description(
+      'Show the details of a resource, such as the nodes and revisions of a group or the steps of a job.',
+    )
+    .argument('<kind>', names.join(' | '))
+    .argument('<name>', 'resource name, the path of a ConfigSet or deployment, or the address of an actor')
+    .option('--at <seq>', "show an actor's state after this journal record")
+    .action(async (kindName: string, name: string, options: { readonly at?: string }, command: Command) => {
+      const session = await openSession(command)
+      const thing = thingNamed(kindName, things)
+      if (options.at !== undefined && thing.singular !== 'actor')
+        throw new KonorError(
+          'KONOR_CLI_USAGE',
+          `--at applies only to an actor, not to kind ${thing.singular}`,
+        )
+      await session.print(await thing.describe(session.client(), name, sequence('--at', options.at)))
+    })
+  offerWords(verb, names)
+  teach(verb, {
+    examples: [
+      ['konor describe group payments-prod', "Show a group's nodes, revisions and held paths"],
+      ['konor describe job 01J…', "Show a job's steps with their attempts and errors"],
+      ['konor describe catalog postgres', "Show an offer's form"],
+      ['konor describe deployment /shop/orders-db', "Show a deployment's outputs and status"],
+      ['konor describe actor group/payments-prod --at 4200', "Show an actor's state after record 4200"],
+    ],
+    next: 'konor rollout status GROUP follows a running rollout.',
+  })
+}

@@ -1,0 +1,102 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DiffView } from '../../core/contract/reads.ts'
+import type { FleetDiffView } from '../../core/contract/fleet-views.ts'
+import type { DeploymentView } from '../../core/contract/deployment-views.ts'
+import { deploymentDocument } from '../../core/manifest/documents-in.ts'
+import { jsonBody } from '../client/client.ts'
+import { mayChange } from '../../core/contract/deployment-views.ts'
+import { previewText } from '../output/deployment-text.ts'
+import { deployments } from '../resources/deployments.ts'
+import { ExitWith } from '../run-program.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
+import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
+import { openSession, type Session } from '../session.ts'
+import { offerWords, teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
+
+interface DiffOptions {
+  readonly file?: readonly string[]
+}
+
+export function declareDiff(program: Command): void {
+  const verb = program
+    .command('diff')
+    .summary('show what manifests would change')
+    .description(
+      'Show what applying manifests would change, including engine plans. Without -f, compare restored or copied data with the configuration that the nodes run. Exit code 0 means no changes. Exit code 1 means that there are changes, or that the state of a node or deployment is unknown.',
+    )
+    .addOption(fileOption().makeOptionMandatory(false))
+    .argument('[kind]', '"deployment", to check one deployment for drift')
+    .argument('[path]', 'deployment path')
+    .action(
+      async (kind: string | undefined, path: string | undefined, options: DiffOptions, command: Command) => {
+        const session = await openSession(command)
+        if (kind !== undefined) {
+          if (kind === 'deployment' && path !== undefined && options.file === undefined)
+            return diffDeployment(session, path)
+          throw new KonorError(
+            'KONOR_CLI_USAGE',
+            'expected konor diff -f FILE, or konor diff deployment PATH',
+          )
+        }
+        if (options.file === undefined) return diffFleet(session)
+        const body = await manifestBody(options.file)
+        const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+        const names = [
+          ...diff.sets.map(({ path }) => `configset${path}`),
+          ...(diff.documents ?? []).map(({ address }) => address),
+          ...diff.groups.map(({ group }) => `group/${group}`),
+          ...(diff.deployments ?? []).filter(mayChange).map(({ path }) => `deployment${path}`),
+        ]
+        await session.print({
+          data: diff,
+          names: [...new Set(names)],
+          text: () => renderDiff(diff, session.io),
+        })
+        tellWarnings(session.io, diff)
+        if (diff.changed) throw new ExitWith(1)
+      },
+    )
+  offerWords(verb, ['deployment'])
+  teach(verb, {
+    examples: [
+      ['konor diff -f payments.yaml', 'Preview the changes in a file'],
+      ['konor diff deployment /shop/orders-db', 'Check a deployment for drift'],
+      ['konor diff', 'Preview a takeover after a restore'],
+      ['konor diff -f manifests/ && echo up to date', 'Check for changes in a script'],
+    ],
+    next: 'konor apply -f FILE --wait.',
+  })
+}
+
+async function diffDeployment(session: Session, path: string): Promise<void> {
+  const view = await session.client().get<DeploymentView>(deployments.route(path))
+  const body = jsonBody(deploymentDocument(view))
+  const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+  // The document names its version here, which is no difference: only the engine's plan counts.
+  const [preview = { path: view.path, unplanned: 'central did not request an engine plan' }] =
+    diff.deployments ?? []
+  const changed = mayChange(preview)
+  await session.print({
+    data: { changed, sets: [], groups: [], deployments: [preview] },
+    names: changed ? [`deployment${view.path}`] : [],
+    text: () => previewText(preview),
+  })
+  if (changed) throw new ExitWith(1)
+}
+
+async function diffFleet(session: Session): Promise<void> {
+  const diff = await session.client().get<FleetDiffView>('/api/v1/fleet/diff')
+  const { changed, groups, look } = diff
+  // A script that forgot its file must not hear that nothing differs.
+  if (look === undefined && !changed)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      'specify manifests with -f: this central is the leader, and no node has reported a revision that it lacks',
+    )
+  const names = groups.map(({ group }) => `group/${group}`)
+  await session.print({ data: diff, names, text: () => renderFleetDiff(diff, session.io) })
+  const { told: _, ...doubts } = look ?? { told: 0 }
+  if (changed || Object.values(doubts).some(list => list.length > 0)) throw new ExitWith(1)
+}

@@ -1,0 +1,83 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { openSession } from '../session.ts'
+import type { Thing } from '../resources/thing.ts'
+import { takenBy, thingNamed } from '../resources/things.ts'
+
+type Flags = Readonly<Record<string, string | true>>
+
+const NOTHING: Readonly<Record<string, string>> = {
+  audit: 'no matches found',
+  catalog: 'no offers are available to your teams',
+  dependencies: 'no dependencies found between the deployments that you can read',
+  quota: 'no quotas found; a Namespace sets them in spec.quota',
+}
+
+export function declareGet(program: Command, parts: ProgramParts): void {
+  const things = takenBy('get', parts.things)
+  const names = things.map(({ plural }) => plural)
+  const verb = program
+    .command('get')
+    .summary('list resources, or show one')
+    .description(
+      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns.',
+    )
+    .argument('<kind>', names.join(' | '))
+    .argument(
+      '[name]',
+      'resource name or actor address; a path for configsets, deployments, dependencies and quotas',
+    )
+    .option('--state <states>', 'filter deployments by state, such as failed,unknown')
+    .option('--uses <offer>', 'filter deployments by offer')
+    .option('--below <path>', 'list deployments at or under this path')
+    .option('--search <words>', 'search deployments by path, offer, state, groups and labels')
+    .option('--behind', 'list deployments whose offer has a newer version')
+    .option('--shared', 'list deployments that are shared with your teams')
+    .option('--actor <caller>', 'filter the audit log by caller, such as key/ana')
+    .option('--resource <address>', 'filter the audit log by resource, such as group/payments-prod')
+    .option('--action <action>', 'filter the audit log by action, such as config.change')
+    .option('--from <time>', 'start time for the audit log, such as 2026-01-31T12:00:00Z')
+    .option('--to <time>', 'end time for the audit log')
+    .action(async (kindName: string, name: string | undefined, flags: Flags, command: Command) => {
+      const session = await openSession(command)
+      const thing = thingNamed(kindName, things)
+      const filter = filterOf(flags, name === undefined ? thing : undefined, things)
+      const client = session.client()
+      const found =
+        name === undefined
+          ? await (session.format === 'yaml' && thing.whole !== undefined
+              ? thing.whole(client)
+              : thing.list(client, session.format === 'wide', filter))
+          : await thing.one(client, name)
+      await session.print(found)
+      if (found.names.length > 0) return
+      if (Object.keys(filter).length > 0) return session.io.note('no matches found')
+      session.io.note(NOTHING[thing.singular] ?? `no ${thing.plural} found`)
+    })
+  offerWords(verb, names)
+  teach(verb, {
+    examples: [
+      ['konor get groups', 'List all groups with their state'],
+      ['konor get jobs', 'List changes and their authors'],
+      ['konor get nodes -o wide', 'List nodes with their labels, platform and health'],
+      ['konor get group payments-prod -o json', 'Print one group as JSON'],
+      ['konor get catalog', 'List the offers that your teams may deploy'],
+      ['konor get deployments --below /shop --state failed,unknown', 'List deployments that need attention'],
+      ['konor get dependencies /platform/network', "Show a deployment's dependencies and dependents"],
+      ['konor get dependencies -o svg > graph.svg', 'Draw the dependency graph'],
+      ['konor get jobs -o name', 'Print names for a script'],
+      ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'Show the audit log for one API key'],
+    ],
+    next: 'konor describe KIND NAME.',
+  })
+}
+
+/** The flags as a query; each has to be one of the list that is asked for. */
+function filterOf(flags: Flags, listed: Thing | undefined, things: readonly Thing[]): Record<string, string> {
+  const stray = Object.keys(flags).find(flag => listed?.filters?.includes(flag) !== true)
+  if (stray === undefined)
+    return Object.fromEntries(Object.entries(flags).map(([flag, value]) => [flag, String(value)]))
+  const { plural } = things.find(({ filters }) => filters?.includes(stray)) ?? {}
+  throw new KonorError('KONOR_CLI_USAGE', `--${stray} applies only to konor get ${plural} without a name`)
+}

@@ -1,0 +1,103 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { GossipView } from '../../core/contract/fleet-views.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { patientClient } from '../client/client.ts'
+import { gossipMemberColumns } from '../output/columns.ts'
+import { renderTable } from '../output/print.ts'
+import { openSession, type Session } from '../session.ts'
+import { sleep } from '../sleep.ts'
+import { teach } from '../verb.ts'
+
+const STATUS_ROUTE = '/api/v1/gossip'
+const ROTATION_ROUTE = '/api/v1/gossip/rotation'
+const POLL_MS = 500
+
+export function declareGossip(program: Command): void {
+  const gossip = program.command('gossip').summary('show gossip members or rotate the gossip key')
+  gossip.description('Show gossip members, or rotate the key that encrypts gossip packets.')
+  const status = gossip
+    .command('status')
+    .summary('show gossip members, health and key status')
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      await printGossip(session, await session.client().get<GossipView>(STATUS_ROUTE))
+    })
+  teach(status, {
+    examples: [
+      ['konor gossip status', 'List members, unhealthy ones first'],
+      ['konor gossip status -o json', 'Include key IDs and round-trip times'],
+    ],
+    next: 'konor describe node NAME.',
+  })
+
+  const rotate = gossip
+    .command('rotate')
+    .summary('rotate the gossip key without downtime')
+    .description(
+      'Rotate the gossip key without downtime. Every member first installs the new key, then starts to use it, then removes the old key.',
+    )
+    .option('--wait', 'wait for the rotation to finish')
+    .action(async (options: { readonly wait?: boolean }, command: Command) => {
+      const session = await openSession(command)
+      const begun = await session.client().write<GossipView>('POST', ROTATION_ROUTE)
+      if (options.wait !== true) {
+        session.io.note(`rolling out key ${begun.keys.generation}; check progress with: konor gossip status`)
+        return printGossip(session, begun)
+      }
+      await printGossip(session, await untilSettled(session, begun.keys.generation))
+    })
+  teach(rotate, {
+    examples: [
+      ['konor gossip rotate', 'Replace a key that may have leaked'],
+      ['konor gossip rotate --wait --timeout 5m', 'Rotate in a script'],
+    ],
+    next: 'konor gossip status.',
+  })
+  teach(gossip, {
+    examples: [['konor gossip status', 'List members and their liveness']],
+    next: 'konor gossip status.',
+  })
+}
+
+async function printGossip(session: Session, view: GossipView): Promise<void> {
+  await session.print({
+    data: view,
+    names: view.members.map(({ node, member }) => (node === null ? `member/${member}` : `node/${node}`)),
+    text: isWide =>
+      `${summaryOf(view)}\n${renderTable(view.members, gossipMemberColumns, isWide)}${moreOf(view)}`,
+  })
+}
+
+function summaryOf({ address, preset, localHealth, detectionBoundMs, keys, counts }: GossipView): string {
+  const { alive, suspect, dead, left, foreign } = counts
+  const waits = keys.waitingForCount > 0 ? `, waiting for ${keys.waitingFor.join(', ')}` : ''
+  const others = foreign > 0 ? `, ${foreign} not registered as nodes` : ''
+  const slow = localHealth === 0 ? 'healthy' : `slow (health ${localHealth}; 0 is best)`
+  return [
+    `central  ${address}, ${preset}, ${slow}, detects a crash within ${detectionBoundMs / 1_000} s`,
+    `key      ${keys.generation}, ${keys.phase}${waits}${keys.owed ? ', rotation pending' : ''}`,
+    `members  ${alive} alive, ${suspect} suspect, ${dead} dead, ${left} left${others}`,
+    '',
+  ].join('\n')
+}
+
+function moreOf({ membersMore }: GossipView): string {
+  return membersMore === 0 ? '' : `and ${membersMore} more\n`
+}
+
+async function untilSettled(session: Session, generation: number): Promise<GossipView> {
+  const { io, followTimeoutMs } = session
+  const deadlineMs = nodeClock.monotonicMs() + followTimeoutMs
+  const client = patientClient(session.client(), io, followTimeoutMs, true)
+  for (;;) {
+    const view = await client.get<GossipView>(STATUS_ROUTE)
+    if (view.keys.generation > generation || view.keys.phase === 'settled') return view
+    if (nodeClock.monotonicMs() >= deadlineMs)
+      throw new KonorError(
+        'KONOR_CLI_TIMED_OUT',
+        `key ${generation} is still ${view.keys.phase}, waiting for ${view.keys.waitingFor.join(', ')}`,
+      )
+    await sleep(POLL_MS)
+  }
+}

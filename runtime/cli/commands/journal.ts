@@ -1,0 +1,171 @@
+import type { Command } from 'commander'
+import process from 'node:process'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CopySource } from '../../journal/copy-journal.ts'
+import type { JournalReport } from '../../journal/verify-journal.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { ExitWith } from '../run-program.ts'
+import { openSession, type Session } from '../session.ts'
+import { defaultDataDir } from '../settings/default-paths.ts'
+import { teach } from '../verb.ts'
+
+const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
+
+interface DataOptions {
+  readonly data?: string
+}
+
+export function declareJournal(program: Command): void {
+  const journal = program.command('journal').summary('verify, export or copy a journal')
+  journal.description('Verify, export or copy a journal. These commands do not modify the source journal.')
+  declareVerify(journal)
+  declareExport(journal)
+  declareCopy(journal)
+  teach(journal, {
+    examples: [['konor journal verify --data DIR', 'Verify every record, hash link and blob']],
+    next: 'konor backup FILE.',
+  })
+}
+
+function declareVerify(journal: Command): void {
+  const verify = journal
+    .command('verify')
+    .summary('verify every record; exit with code 1 if the journal is damaged')
+    .argument('[backup]', 'backup file to verify instead of a data directory')
+    .option('--data <dir>', 'data directory')
+    .action(async (backup: string | undefined, options: DataOptions, command: Command) => {
+      const session = await openSession(command)
+      const { verifyBackup, verifyDataDirectory } = await import('../../journal/verify-journal.ts')
+      const report =
+        backup === undefined ? await verifyDataDirectory(dataDirOf(options)) : await verifyBackup(backup)
+      await printReport(session, report)
+      if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
+    })
+  teach(verify, {
+    examples: [
+      ['konor journal verify --data DIR', 'Verify the journal of a running or stopped central'],
+      ['konor journal verify monday.backup', 'Verify a backup'],
+    ],
+    next: 'konor restore FILE --data DIR, if the journal is damaged.',
+  })
+}
+
+function declareExport(journal: Command): void {
+  const verb = journal
+    .command('export')
+    .summary('export records as JSON lines')
+    .option('--data <dir>', 'data directory')
+    .option('--from <seq>', 'first sequence number')
+    .option('--to <seq>', 'last sequence number')
+    .action(async (options: DataOptions & { from?: string; to?: string }, command: Command) => {
+      const { io } = await openSession(command)
+      const [from, to] = [sequence('--from', options.from), sequence('--to', options.to)]
+      const { lookInto } = await import('../../journal/look-into.ts')
+      const { exportJournal } = await import('../../journal/export-journal.ts')
+      await lookInto(dataDirOf(options), async opened => {
+        for await (const line of exportJournal(opened, from, to)) await io.outWhenRead(line)
+      })
+    })
+  teach(verb, {
+    examples: [
+      ['konor journal export --data DIR --from 100 | jq .payload', 'Print the payloads from record 100 on'],
+    ],
+    next: 'konor journal verify.',
+  })
+}
+
+interface CopyOptions {
+  readonly journalName?: string
+  readonly natsCreds?: string
+  readonly natsTlsCa?: string
+}
+
+function declareCopy(journal: Command): void {
+  const verb = journal
+    .command('copy')
+    .summary('copy a journal between SQLite and NATS')
+    .description(
+      'Copy a journal between a data directory and NATS, and verify that the hash chains match. The source is not modified. Centrals on NATS can keep running while you copy their journal, which is how you back them up. Stop all other centrals first. If a copy is interrupted, run the command again to resume it. Central does not start on an incomplete copy. On a complete copy, it stays in read-only recovery mode until you start it with --take-over.',
+    )
+    .argument('<from>', 'source: a data directory or nats://HOST:PORT[,…]')
+    .argument('<to>', 'destination in the same form: empty, or an earlier copy to resume')
+    .option('--journal-name <name>', 'journal name on NATS')
+    .option('--nats-creds <file>', 'NATS credentials file')
+    .option('--nats-tls-ca <file>', 'CA certificate of the NATS servers, in PEM format')
+    .action(async (from: string, to: string, options: CopyOptions, command: Command) => {
+      const session = await openSession(command)
+      const { copyJournal } = await import('../../journal/copy-journal.ts')
+      const source = await openToCopy(from, options, false)
+      try {
+        const target = await openToCopy(to, options, true)
+        try {
+          const { records, blobs, head } = await copyJournal(source, target.journal)
+          await session.print({
+            data: { records, blobs, toSeq: head.seq, headHash: head.hash },
+            names: [`journal/${head.seq}`],
+            text: () =>
+              `copied ${records} records and ${blobs} blobs, up to record ${head.seq} with hash ${head.hash}\n`,
+          })
+          if ((await source.isLed?.()) === true)
+            session.io.note('the source has an active leader; run the copy again to include newer records')
+        } finally {
+          await target.journal.close()
+        }
+      } finally {
+        await source.journal.close()
+      }
+    })
+  teach(verb, {
+    examples: [
+      [
+        'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
+        'Move a single central to high availability',
+      ],
+      ['konor journal copy nats://n1:4222 DIR', 'Back up a NATS journal, or return to a single central'],
+    ],
+    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
+  })
+}
+
+/** The client of NATS is loaded only when it is needed. */
+async function openToCopy(place: string, options: CopyOptions, create: boolean): Promise<CopySource> {
+  const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
+  if (!isNatsUrl(place)) {
+    const { openSqliteToCopy } = await import('../../journal/sqlite-to-copy.ts')
+    return openSqliteToCopy(place.replace(/^sqlite:/, ''), create)
+  }
+  const { openStreamToCopy, openStreamToFill } = await import('../../journal/jetstream/open-to-copy.ts')
+  const { journalName: name, natsCreds: credsFile, natsTlsCa: tlsCaFile } = options
+  const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
+  const address = natsAddressOf(place, { name, credsFile, tlsCaFile })
+  return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
+}
+
+/** `--data`, then `KONOR_DATA`, then the usual place. */
+export function dataDirOf(options: DataOptions): string {
+  return options.data ?? (process.env['KONOR_DATA'] || defaultDataDir(process.env))
+}
+
+/** Prints what a verification found, each problem on a line. */
+export function printReport(session: Session, report: JournalReport): Promise<void> {
+  const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
+  const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
+  const verdict = problemCount === 0 ? sound : `DAMAGED: ${problemCount} problems`
+  const anchor = report.anchor === undefined ? '' : `, anchored after ${report.anchor.seq}`
+  const lines = [
+    `journal ${verdict}`,
+    `records ${records} (${fromSeq} to ${toSeq}${anchor}), timeline ${timeline}, head ${report.headHash}`,
+    `segments ${segments}, blobs ${blobs}, checkpoints ${checkpoints}`,
+    ...problems.map(({ seq, message }) => `  ${seq === undefined ? '' : `at ${seq}: `}${message}`),
+  ]
+  return session.print({ data: report, names: [`journal/${toSeq}`], text: () => `${lines.join('\n')}\n` })
+}
+
+/** A sequence, or another count from 1, as a flag gives it. */
+export function sequence(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
+  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a positive integer, got ${JSON.stringify(text)}`)
+}

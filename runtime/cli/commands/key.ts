@@ -1,0 +1,177 @@
+import type { Command } from 'commander'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { ApiKeyView, NewApiKey } from '../../core/contract/access-views.ts'
+import { jsonBody } from '../client/client.ts'
+import { apiKeyColumns } from '../output/columns.ts'
+import { listOf } from '../output/print.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+import type { WhoView } from '../../core/contract/request-views.ts'
+
+interface CreateOptions {
+  readonly readOnly?: boolean
+  readonly team?: readonly string[]
+  readonly person?: string
+  readonly expires?: string
+}
+
+export function declareKey(program: Command): void {
+  const key = program.command('key').summary('manage API keys')
+  key.description(
+    'Manage API keys. The audit log, jobs and config history record which key made each change.',
+  )
+  declareCreate(key)
+  const list = key
+    .command('ls')
+    .alias('list')
+    .summary('list API keys, without their secrets')
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const keys = await session.client().list<ApiKeyView>('/api/v1/keys')
+      await session.print(listOf(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
+    })
+  teach(list, {
+    examples: [['konor key ls', 'List API keys and their expiry']],
+    next: 'konor key revoke ID.',
+  })
+
+  const rotate = key
+    .command('rotate')
+    .summary('rotate the root key')
+    .description(
+      'Rotate the root key. You must authenticate with the current root key. The command prints only the new key on standard output. Each central writes it to admin.key in its data directory.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const made = await rotated(session)
+      await session.print({ data: made, names: [`key/${made.id}`], text: () => `${made.key}\n` })
+      session.io.note(`key/${made.id} rotated; the previous key is no longer valid`)
+    })
+  teach(rotate, {
+    examples: [['konor key rotate > new-admin.key', 'Rotate the root key after an operator leaves']],
+    next: 'konor key ls, then revoke any other exposed keys.',
+  })
+
+  const revoke = key
+    .command('revoke')
+    .summary('revoke an API key or lock out a user')
+    .description(
+      "Revoke an API key immediately, or lock out a user. A lockout ends the user's browser sessions, and central denies their tokens and API keys.",
+    )
+    .argument('<id>', 'key name from `konor key ls`, or person/NAME from the audit log')
+    .action(async (id: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const isStranger = isPerson(id) && !(await hasCome(session, id))
+      await session.client().write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`)
+      const name = isPerson(id) ? id : `key/${id}`
+      const done = isPerson(id) ? 'locked out' : 'revoked'
+      await session.print({ data: { id, revoked: true }, names: [name], text: () => `${name} ${done}\n` })
+      if (isStranger)
+        session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
+      if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
+    })
+  teach(revoke, {
+    examples: [
+      ['konor key revoke build-bot', 'Revoke an API key'],
+      ['konor key revoke person/ana@example.com', 'Lock out a user'],
+    ],
+    next: 'konor get audit --actor key/ID.',
+  })
+  declareAllow(key)
+  teach(key, {
+    examples: [['konor key create ana', 'Create an API key for a user']],
+    next: 'konor get audit shows who changed what.',
+  })
+}
+
+function declareAllow(key: Command): void {
+  const allow = key
+    .command('allow')
+    .summary('restore access for a locked-out user')
+    .description(
+      'Restore access for a locked-out user. Their tokens and API keys work again immediately. They must sign in again in the browser.',
+    )
+    .argument('<user>', 'person/NAME, as listed by `konor key ls`')
+    .action(async (id: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      await session.client().write('POST', `/api/v1/keys/${encodeURIComponent(id)}/allow`)
+      await session.print({ data: { id, revoked: false }, names: [id], text: () => `${id} unlocked\n` })
+    })
+  teach(allow, {
+    examples: [['konor key allow person/ana@example.com', 'End a lockout']],
+    next: 'konor key ls.',
+  })
+}
+
+function isPerson(id: string): boolean {
+  return id.startsWith('person/')
+}
+
+async function hasCome(session: Session, person: string): Promise<boolean> {
+  try {
+    await session.client().get(`/api/v1/actors/${person.split('/').map(encodeURIComponent).join('/')}`)
+    return true
+  } catch (thrown) {
+    // A key that may not look at actors gets the refusal from central.
+    return !isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')
+  }
+}
+
+async function rotated(session: Session): Promise<NewApiKey> {
+  try {
+    return await session.client().write<NewApiKey>('POST', '/api/v1/keys/rotation')
+  } catch (thrown) {
+    if (!isKonorError(thrown, 'KONOR_API_UNAUTHENTICATED')) throw thrown
+    // The request is sent again when its answer was lost: with a key that opens nothing by then.
+    throw new KonorError(thrown.code, `${thrown.message}, or the key was just rotated`, {
+      help: 'The current root key is in admin.key in the data directory of each central.',
+    })
+  }
+}
+
+function declareCreate(key: Command): void {
+  const create = key
+    .command('create')
+    .summary('create an API key')
+    .description(
+      'Create an API key. The command prints only the key on standard output. You cannot retrieve the key later.',
+    )
+    .argument('<name>', 'name of the user or service')
+    .option('--read-only', 'allow reads and deny all changes')
+    .option('--team <team>', 'add the key to a team (repeatable)', collected)
+    .option('--person <name>', "user who owns the key; all of a user's keys and tokens count as one user")
+    .option('--expires <duration>', 'lifetime, such as 12h or 90d (default: until revoked)')
+    .action(async (name: string, { readOnly, team, person, expires }: CreateOptions, command: Command) => {
+      const session = await openSession(command)
+      const body = jsonBody({ name, readOnly, teams: team, person, expires })
+      const created = await session.client().write<NewApiKey>('POST', '/api/v1/keys', { body })
+      await session.print({ data: created, names: [`key/${name}`], text: () => `${created.key}\n` })
+      // The key is made by now, so a question that fails must not fail the command.
+      const namespaces = await session
+        .client()
+        .get<{ items: unknown[] }>('/api/v1/namespaces', { limit: '1' })
+        .catch(() => undefined)
+      const who = await session
+        .client()
+        .get<WhoView>('/api/v1/whoami')
+        .catch(() => undefined)
+      const much =
+        namespaces?.items.length === 0 && who?.strictAccess !== true
+          ? 'all paths'
+          : 'the paths that Namespaces grant to its teams'
+      const what = `has ${created.readOnly ? 'read-only' : 'read-write'} access to ${much}`
+      const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
+      session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
+    })
+  teach(create, {
+    examples: [
+      ['konor key create ana --expires 90d > ana.key', 'Create a key for a user'],
+      ['konor key create dashboard --read-only', 'Create a read-only key for a service'],
+    ],
+    next: 'set KONOR_API_KEY, or run konor context set NAME --url URL --api-key-file FILE.',
+  })
+}
+
+function collected(team: string, before: readonly string[] | undefined): readonly string[] {
+  return [...(before ?? []), team]
+}

@@ -1,0 +1,44 @@
+import type { Command } from 'commander'
+import type { DiffView, PlanView } from '../../core/contract/reads.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
+import { renderPlan, tellPlan } from '../output/plan-text.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
+
+export function declarePlan(program: Command): void {
+  const verb = program
+    .command('plan')
+    .summary('print the plan for manifests, with its digest')
+    .description(
+      'Print the plan that applying the manifests would run. The same input always produces the same digest.',
+    )
+    .addOption(fileOption())
+    .action(async (options: { readonly file: readonly string[] }, command: Command) => {
+      const session = await openSession(command)
+      const body = await manifestBody(options.file)
+      const client = session.client(body)
+      const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body })
+      const isQuiet = session.settings.isOn('quiet')
+      const needsDiff = !isQuiet || session.format === 'table'
+      const diff = needsDiff ? await client.write<DiffView>('POST', '/api/v1/diff', { body }) : undefined
+      const { stringify } = await import('yaml')
+      await session.print({
+        data: plan,
+        names: [`plan/${plan.digest}`],
+        text: isWide =>
+          isWide ? `digest: ${plan.digest}\n${stringify({ plan: plan.plan })}` : renderPlan(plan, diff),
+      })
+      if (isQuiet || diff === undefined) return
+      await tellPlan(session, client, diff)
+      tellWarnings(session.io, diff)
+    })
+  teach(verb, {
+    examples: [
+      ['konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group'],
+      ['konor plan -f payments.yaml -o yaml', 'Print the full plan'],
+      ['konor plan -f payments.yaml -o name', 'Print only plan/DIGEST'],
+    ],
+    next: 'konor apply -f FILE --plan DIGEST applies the plan only if it has not changed.',
+  })
+}

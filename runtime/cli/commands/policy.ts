@@ -1,0 +1,222 @@
+import type { Command } from 'commander'
+import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Options } from '../../core/drawing/chart-ways.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
+import type { PoliciesVerdict, PolicyVerdict } from '../../core/contract/verdict-views.ts'
+import { ExitWith } from '../run-program.ts'
+import { readManifests } from '../manifest-files.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+
+/** `konor policy`: what an author needs before a central hears of a policy. None of it asks a central. */
+export function declarePolicy(program: Command): void {
+  const policy = program.command('policy').summary('check, draw and test rollout policies')
+  policy.description(
+    'Check, draw and test rollout policies in local files. These commands do not contact central.',
+  )
+  declareCheck(policy)
+  declareGraph(policy)
+  declareTest(policy)
+  declareSchema(policy)
+  teach(policy, {
+    examples: [['konor policy check careful.yaml', 'Search for a counterexample']],
+    next: 'konor rehearse -f FILE simulates the policy on a model of your cluster. konor apply -f FILE applies it.',
+  })
+}
+
+function declareCheck(policy: Command): void {
+  const verb = policy
+    .command('check')
+    .summary("prove a policy's guarantees, or show the shortest counterexample")
+    .description(
+      'Model-check a policy against its guarantees. The check explores every ordering of node events, deadlines and user actions. Exit code 0 means proved, 1 means refuted, and 9 means bounded: the check did not explore every state.',
+    )
+    .argument('<file>', 'manifest with policies, or a statechart in JSON or YAML')
+    .option('--nodes <count>', 'number of nodes in the model, 3 to 5 (default: 4)')
+    .action(async (file: string, options: { readonly nodes?: string }, command: Command) => {
+      const session = await openSession(command)
+      const { proveDocuments } = await import('../../core/model-checker/prove-documents.ts')
+      const nodes = options.nodes === undefined ? {} : { nodes: nodesOf(options.nodes) }
+      const found = await proveDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
+      await session.print({
+        data: found,
+        names: found.policies.map(one => `policy/${one.policy}`),
+        text: () => verdictText(session, found),
+      })
+      if (found.verdict === 'refuted') throw new ExitWith(1)
+      if (found.verdict === 'bounded') throw new ExitWith(9)
+    })
+  teach(verb, {
+    examples: [
+      ['konor policy check careful.yaml', 'Check every policy in a file'],
+      ['konor policy check machine.json -o json', 'Check a statechart and print the result as JSON'],
+    ],
+    next: "konor policy test FILE runs the policy's scenarios.",
+  })
+}
+
+function declareGraph(policy: Command): void {
+  const verb = policy
+    .command('graph')
+    .summary("print a policy's statechart as Mermaid, SVG or XState code")
+    .argument('<file>', 'manifest with policies, a statechart, or the name of a built-in policy')
+    .action(async (file: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const { chartText } = await import('../../core/drawing/draw-chart.ts')
+      const machines = await machinesOf(file)
+      await session.print({
+        data: machines.map(({ name, machine }) => ({ name, machine })),
+        names: machines.map(({ name }) => `policy/${name}`),
+        text: () => machines.map(({ machine }) => chartText(machine)).join('\n'),
+        svg: () => drawn(onlyOf(machines, file, 'svg')),
+        xstate: async () => {
+          const { xstateCode } = await import('../../../policies/kit/xstate-code.ts')
+          const { own, machine, options } = onlyOf(machines, file, 'xstate')
+          return xstateCode(own, machine, options)
+        },
+      })
+    })
+  teach(verb, {
+    examples: [
+      ['konor policy graph gradual', 'Draw a built-in policy as Mermaid'],
+      ['konor policy graph careful.yaml > careful.mmd', 'Draw a policy from a file'],
+      ['konor policy graph gradual -o svg > gradual.svg', 'Draw a policy as SVG'],
+      [
+        'konor policy graph gradual -o xstate > mine.js',
+        "Export for Stately's editor. konor accepts the edited file as input",
+      ],
+    ],
+    next: 'konor policy check FILE.',
+  })
+}
+
+function declareTest(policy: Command): void {
+  const verb = policy
+    .command('test')
+    .summary("run a policy's test scenarios")
+    .description(
+      "Run a policy's test scenarios. Exit code 0 means that all passed, and 1 means that one failed.",
+    )
+    .argument('<file>', 'manifest with policies that have `scenarios`')
+    .action(async (file: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const { playScenarios } = await import('../../core/model-checker/prove-documents.ts')
+      const played = (await policiesOf(file)).map(async document =>
+        (await playScenarios(document, async () => {})).map(result => ({ policy: document.name, ...result })),
+      )
+      const results = (await Promise.all(played)).flat()
+      if (results.length === 0)
+        throw new KonorError('KONOR_CLI_USAGE', `${file} has no scenarios: add them in \`spec.scenarios\``)
+      const mark = (passed: boolean): string => session.io.paint(passed ? 'green' : 'red', passed ? '✔' : '✘')
+      await session.print({
+        data: results,
+        names: results.map(one => `scenario/${one.name}`),
+        text: () =>
+          results
+            .map(({ name, passed, problem }) =>
+              [`${mark(passed)} ${name}`, ...(problem === undefined ? [] : [`    ${problem}`]), ''].join(
+                '\n',
+              ),
+            )
+            .join(''),
+      })
+      if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
+    })
+  teach(verb, {
+    examples: [['konor policy test careful.yaml', 'Run every scenario in a file']],
+    next: 'konor policy check FILE.',
+  })
+}
+
+function declareSchema(policy: Command): void {
+  const verb = policy
+    .command('schema')
+    .summary('print the manifest JSON Schema for editor completion')
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const { manifestSchema } = await import('../../core/manifest/manifest-schema.ts')
+      session.io.out(`${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`)
+    })
+  teach(verb, {
+    examples: [['konor policy schema > konor.schema.json', 'Save the schema for your editor']],
+    next: 'add this first line to a manifest: # yaml-language-server: $schema=konor.schema.json',
+  })
+}
+
+async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
+  const { parseManifests } = await import('../../core/manifest/parse-manifests.ts')
+  const sources = await readManifests([file])
+  const found = parseManifests(sources, KINDS).filter(document => document.kind === 'Policy')
+  if (found.length > 0) return found
+  throw new KonorError('KONOR_CLI_USAGE', `${file} contains neither a Policy nor a statechart`)
+}
+
+/** `own` is a name under which the machine can be declared: that of a built-in policy is taken. */
+async function machinesOf(file: string) {
+  const { builtInPolicies } = await import('../../../policies/built-in.ts')
+  const policies: readonly Pick<PolicyDocument, 'name' | 'uses' | 'with' | 'machine'>[] = builtInPolicies.has(
+    file,
+  )
+    ? [{ name: file, uses: file, with: {} }]
+    : await policiesOf(file)
+  return policies.flatMap(({ name, uses, with: given, machine: written }) => {
+    const builtIn = builtInPolicies.get(uses)
+    const machine = written ?? builtIn?.machine
+    const own = builtInPolicies.has(name) ? `my-${name}` : name
+    return machine === undefined ? [] : [{ name, own, machine, options: { ...builtIn?.defaults, ...given } }]
+  })
+}
+
+/** A file of SVG or of code holds one machine. */
+function onlyOf<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
+  const [first, second] = machines
+  if (first !== undefined && second === undefined) return first
+  throw new KonorError(
+    'KONOR_CLI_USAGE',
+    `${file} contains ${machines.length} policies, but -o ${format} supports only one: put each policy in its own file`,
+  )
+}
+
+async function drawn({ machine, options }: { machine: StateConfig; options: Options }): Promise<string> {
+  const [{ chartSvg }, { drawingOf }, { layOutHere }] = await Promise.all([
+    import('../../core/drawing/chart-svg.ts'),
+    import('../../core/drawing/chart-drawing.ts'),
+    import('../../core/drawing/lay-out-here.ts'),
+  ])
+  return chartSvg(drawingOf(layOutHere(machine, options)))
+}
+
+function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {
+  const colours = { proved: 'green', refuted: 'red', bounded: 'yellow' } as const
+  return policies
+    .map(one => `${one.policy} ${io.paint(colours[one.verdict], one.verdict)}${storiesOf(one)}\n`)
+    .join('')
+}
+
+function storiesOf({ promises, verdict, moments, bounded, warnings = [] }: PolicyVerdict): string {
+  const told = (title: string, story: readonly string[] = []) => [
+    '',
+    `  ${title}${story.length === 0 ? '' : ':'}`,
+    ...story.map((line, index) => `  ${index + 1}. ${line}`),
+  ]
+  const heads = {
+    proved: ` in all ${moments} reachable states`,
+    bounded: `: ${bounded}`,
+    refuted: '',
+  }
+  return [
+    heads[verdict],
+    ...promises.flatMap(({ name, counterExample }) =>
+      counterExample ? told(`${name} is violated`, counterExample) : [],
+    ),
+    ...warnings.flatMap(({ message, story }) => told(`warning: ${message}`, story)),
+  ].join('\n')
+}
+
+function nodesOf(text: string): number {
+  const nodes = Number(text)
+  if (Number.isInteger(nodes) && nodes >= 3 && nodes <= 5) return nodes
+  throw new KonorError('KONOR_CLI_USAGE', `--nodes: expected 3, 4 or 5, got ${JSON.stringify(text)}`)
+}

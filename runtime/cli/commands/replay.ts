@@ -1,0 +1,233 @@
+import type { Command } from 'commander'
+import type { Address } from '../../../actors/vocabulary/address.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { SqliteJournal } from '../../journal/sqlite-journal.ts'
+import type { Replay } from '../../core/replay/replay.ts'
+import type { StoryRecord } from '../../core/replay/tell-story.ts'
+import { ExitWith } from '../run-program.ts'
+import { type ProgramParts, type Simulator, teach } from '../verb.ts'
+import { openSession, type Session } from '../session.ts'
+import { dataDirOf, sequence } from './journal.ts'
+
+/** Lines of a story, and rows of each list of a summary, unless `--limit` says otherwise. */
+const LIMIT_DEFAULT = 1_000
+const PROGRESS_EVERY_RECORDS = 500
+
+/** An operator who wants to look at what happened must not be told to stop production for it. */
+const LOCKED_HELP =
+  'You can leave central running. `konor get actors` and `konor describe actor ADDRESS --at SEQ` show its state at any record. To use `konor replay`, run `konor backup FILE` and replay the backup.'
+
+interface ReplayFlags {
+  readonly data?: string
+  readonly from?: string
+  readonly until?: string
+  readonly actor?: string
+  readonly limit?: string
+  readonly fromStart?: boolean
+  readonly simulate?: boolean
+  readonly seeds?: string
+  readonly faults?: string
+}
+
+interface Wanted {
+  readonly fromSeq: number | undefined
+  readonly untilSeq: number
+  readonly actor: Address | undefined
+  readonly limit: number
+}
+
+export function declareReplay(program: Command, { simulator }: ProgramParts): void {
+  const verb = program
+    .command('replay')
+    .summary('replay a journal to inspect past state')
+    .description(
+      'Replay the journal of a stopped central or a backup up to any record, without modifying it. The command verifies each replayed record, its outputs and the state hashes. It starts at the latest checkpoint unless you pass --from-start. It prints the resulting state or, with --from, one line per record.',
+    )
+    .argument('[backup]', 'backup file to replay instead of a data directory')
+    .option('--data <dir>', 'data directory')
+    .option('--until <seq>', 'last sequence number (default: the last record)')
+    .option('--from <seq>', 'print each record from this sequence number on')
+    .option('--actor <address>', 'show only this actor, such as job/01J…')
+    .option('--limit <n>', `maximum number of lines or rows (default: ${LIMIT_DEFAULT})`)
+    .option('--simulate', 'continue in a simulation and report the outcome of unfinished jobs')
+    .option('--seeds <a..b>', 'with --simulate: range of seeds, one run each (default: 1..1)')
+    .option('--faults <profile>', 'with --simulate: none, light, heavy or swarm (default: none)')
+    .option('--from-start', 'start at the first record instead of a checkpoint, to verify every record')
+    .action(async (backup: string | undefined, flags: ReplayFlags, command: Command) => {
+      const session = await openSession(command)
+      const journal = await openJournal(session, backup, flags)
+      try {
+        if (flags.simulate === true) await goOn(simulator, session, journal, flags)
+        else await run(session, journal, flags)
+      } finally {
+        await journal.close()
+      }
+    })
+  teach(verb, {
+    examples: [
+      ['konor replay --data DIR --until 4200', 'Show the state after record 4200'],
+      ['konor replay monday.backup --from 4100 --until 4200', 'List records 4100 to 4200'],
+      [
+        'konor replay --data DIR --until 4200 --actor group/payments-prod',
+        'Show the full state of one actor',
+      ],
+      [
+        'konor replay --data DIR --from 1 --actor job/01J… -o jsonl',
+        "Print an actor's state before and after each record",
+      ],
+      ['konor replay --data DIR --until 4200 --simulate', 'Simulate the cluster from record 4200 on'],
+      [
+        'konor replay --data DIR --until 4200 --simulate --seeds 1..20 --faults heavy',
+        'Repeat the simulation with faults',
+      ],
+    ],
+    next: 'konor describe actor ADDRESS --at SEQ queries a running central.',
+  })
+}
+
+async function openJournal(
+  { io }: Session,
+  backup: string | undefined,
+  flags: ReplayFlags,
+): Promise<SqliteJournal> {
+  if (backup !== undefined && flags.data !== undefined) {
+    const message = `specify either the backup ${backup} or --data ${flags.data}, not both`
+    throw new KonorError('KONOR_CLI_USAGE', message)
+  }
+  const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
+  const { backupPaths, journalPaths } = await import('../../journal/journal-paths.ts')
+  const paths = backup === undefined ? journalPaths(dataDirOf(flags)) : backupPaths(backup)
+  const journal = await SqliteJournal.inspect(paths).catch((thrown: unknown) => {
+    if (!isKonorError(thrown, 'KONOR_JOURNAL_LOCKED')) throw thrown
+    const message = `a running central has locked ${paths.database}: use konor describe actor ADDRESS --at SEQ, or replay a backup`
+    throw new KonorError('KONOR_JOURNAL_LOCKED', message, { cause: thrown, help: LOCKED_HELP })
+  })
+  const { openProblem } = journal.store
+  if (openProblem !== undefined) io.note(`${openProblem.message} (replaying the readable records)`)
+  return journal
+}
+
+async function goOn(
+  simulator: Simulator,
+  session: Session,
+  journal: SqliteJournal,
+  flags: ReplayFlags,
+): Promise<void> {
+  const strange = (['from', 'actor', 'limit', 'fromStart'] as const).find(flag => flags[flag] !== undefined)
+  if (strange !== undefined)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--${strange.replace('Start', '-start')} cannot be combined with --simulate`,
+    )
+  const untilSeq = sequence('--until', flags.until) ?? (await journal.head()).seq
+  if (!(await simulator.continueJournal(session, journal, untilSeq, flags))) throw new ExitWith(1)
+}
+
+async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags): Promise<void> {
+  for (const flag of ['seeds', 'faults'] as const)
+    if (flags[flag] !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--${flag} requires --simulate`)
+  const head = await journal.head()
+  const wanted: Wanted = {
+    fromSeq: sequence('--from', flags.from),
+    untilSeq: sequence('--until', flags.until) ?? head.seq,
+    actor: flags.actor as Address | undefined,
+    limit: sequence('--limit', flags.limit) ?? LIMIT_DEFAULT,
+  }
+  const { fromSeq, untilSeq } = wanted
+  if (fromSeq !== undefined && fromSeq > untilSeq)
+    throw new KonorError('KONOR_CLI_USAGE', `--from ${fromSeq} is after --until ${untilSeq}`)
+  const { openReplay } = await import('../../core/replay/open-replay.ts')
+  let folded = 0
+  // A story's end must be there before its beginning is looked for.
+  const standsAt = fromSeq === undefined || untilSeq > head.seq ? untilSeq : fromSeq - 1
+  const replay = await openReplay(journal, standsAt, {
+    fromStart: flags.fromStart === true,
+    pace() {
+      if (++folded % PROGRESS_EVERY_RECORDS === 0)
+        session.io.progress(`replayed ${replay.position.seq} of ${untilSeq}`)
+      return undefined
+    },
+  })
+  if (fromSeq !== undefined) return printStory(session, replay, { ...wanted, fromSeq })
+  await replay.foldTo(untilSeq)
+  session.io.progress(undefined)
+  return wanted.actor === undefined
+    ? printSummary(session, replay, wanted.limit)
+    : printActor(session, replay, wanted.actor)
+}
+
+async function printSummary(session: Session, replay: Replay, limit: number): Promise<void> {
+  const { stateSummary } = await import('../../core/replay/state-summary.ts')
+  const { renderState } = await import('../output/render-state.ts')
+  const summary = stateSummary(replay, limit)
+  const text = (isWide: boolean): string => renderState(summary, isWide)
+  await session.print({ data: summary, names: [`record/${summary.seq}`], text })
+}
+
+async function printActor(session: Session, replay: Replay, address: Address): Promise<void> {
+  const { state, position } = replay
+  const { actorDetailView } = await import('../../core/replay/actor-view.ts')
+  const { renderActor } = await import('../output/render-state.ts')
+  const record = state.get(address)
+  if (record === undefined) {
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_FOUND',
+      `actor ${address} does not exist at record ${position.seq}`,
+      {
+        details: { address, seq: position.seq },
+      },
+    )
+  }
+  const actor = actorDetailView(record)
+  await session.print({
+    data: { seq: position.seq, ...actor },
+    names: [`actor/${address}`],
+    text: () => renderActor(actor),
+  })
+  await noteUnverified(session, replay)
+}
+
+async function printStory(
+  session: Session,
+  replay: Replay,
+  { fromSeq, untilSeq, actor, limit }: Wanted & { readonly fromSeq: number },
+): Promise<void> {
+  const { tellStory } = await import('../../core/replay/tell-story.ts')
+  const { io, format } = session
+  const items: StoryRecord[] = []
+  let told = 0
+  let next: number | null = null
+  const options = { fromSeq, toSeq: untilSeq, ...(actor === undefined ? {} : { actor }) }
+  const line = await lineOf(session, String(untilSeq).length)
+  for await (const record of tellStory(replay, options)) {
+    if (told === limit) {
+      next = record.seq
+      break
+    }
+    told++
+    // A list as one document is held until it is whole: `--limit` bounds it.
+    if (format === 'json' || format === 'yaml') items.push(record)
+    else await io.outWhenRead(`${line(record)}\n`)
+  }
+  io.progress(undefined)
+  if (format === 'json' || format === 'yaml')
+    await session.print({ data: { items, next }, names: [], text: () => '' })
+  const { records, fromSeq: checkpointSeq, stateHashes } = replay.checks
+  io.detail(`verified ${records} records after ${checkpointSeq}, and ${stateHashes} state hashes`)
+  await noteUnverified(session, replay)
+  if (next !== null) io.note(`more records follow; continue with --from ${next}`)
+  if (told === 0) io.note(`no record in this range changed ${actor ?? 'any actor'}`)
+}
+
+async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void> {
+  const { unverifiedRecords } = await import('../../core/replay/replay.ts')
+  const unverified = unverifiedRecords(checks)
+  if (unverified !== undefined) io.note(unverified)
+}
+
+async function lineOf({ format }: Session, width: number): Promise<(record: StoryRecord) => string> {
+  if (format === 'jsonl') return record => JSON.stringify(record)
+  if (format === 'name') return ({ seq }) => `record/${seq}`
+  const { storyLine } = await import('../../core/replay/tell-story.ts')
+  return record => storyLine(record, width)
+}

@@ -1,0 +1,307 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DiffView } from '../../core/contract/reads.ts'
+import type { RequestView } from '../../core/contract/request-views.ts'
+import type { JobView } from '../../core/contract/views.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import { type Client, jsonBody } from '../client/client.ts'
+import { RemoteError } from '../../client/remote-error.ts'
+import { followJob } from '../follow-job.ts'
+import { readManifests } from '../manifest-files.ts'
+import { listOf, oneOf, renderTable } from '../output/print.ts'
+import { renderDiff } from '../output/render-diff.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { typedEntries, versionIn } from '../typed-entries.ts'
+
+interface CreateOptions {
+  readonly file?: readonly string[]
+  readonly title?: string
+  readonly remove?: readonly string[]
+  readonly string?: boolean
+  readonly seal?: boolean
+  readonly from?: string
+  readonly submit?: boolean
+}
+
+const columns: readonly Column<RequestView>[] = [
+  { title: 'ID', cell: ({ id }) => id },
+  { title: 'STATE', cell: ({ state }) => state },
+  { title: 'APPROVALS', cell: ({ approvals, needed }) => `${approvals.length}/${needed}` },
+  { title: 'CHANGES', cell: ({ base }) => Object.keys(base).join(',') },
+  { title: 'AUTHOR', cell: ({ author }) => author },
+  { title: 'TITLE', cell: ({ title }) => title },
+  { title: 'CREATED', age: 'AGE', cell: ({ createdAt }) => createdAt },
+]
+
+export function declareRequest(program: Command): void {
+  const request = program.command('request').summary('create, review and publish change requests')
+  request.description(
+    'Create, review and publish change requests. A request holds a change until enough users approve its plan. A publisher can then publish it.',
+  )
+  declareCreate(request)
+  declareReads(request)
+  declareSteps(request)
+  declarePublish(request)
+  teach(request, {
+    examples: [['konor request create /teams/payments rate-limit=1000 --submit', 'Request a change']],
+    next: 'konor request ls.',
+  })
+}
+
+function declareCreate(request: Command): void {
+  const create = request
+    .command('create')
+    .summary('create a change request from keys or manifests')
+    .argument('[path]', 'ConfigSet path')
+    .argument('[entries...]', 'KEY=VALUE, with the same value types as in konor config set')
+    .option(
+      '-f, --file <path>',
+      'manifest file or directory to use instead of keys, or - for standard input (repeatable)',
+      collected,
+    )
+    .option('--remove <key>', 'key to remove (repeatable)', collected)
+    .option('--string', 'treat every value as a literal string')
+    .option('--seal', 'seal these values, including in the draft')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
+    .option('--title <text>', 'title of the request')
+    .option('--submit', 'submit the request for review immediately')
+    .action(
+      async (
+        path: string | undefined,
+        entries: readonly string[],
+        options: CreateOptions,
+        command: Command,
+      ) => {
+        const session = await openSession(command)
+        const { title, submit } = options
+        const body = jsonBody({ title, submit, ...(await contentOf(path, entries, options)) })
+        const made = await session.client().write<RequestView>('POST', '/api/v1/requests', { body })
+        await session.print(oneOf(made, columns, `request/${made.id}`))
+        tellWarnings(session.io, made)
+        tellNext(session, made)
+        if (made.problems.length > 0) throw notPublishable(made)
+      },
+    )
+  teach(create, {
+    examples: [
+      ['konor request create /teams/payments rate-limit=1000 --title "Raise the limit"', 'Create a draft'],
+      ['konor request create -f payments.yaml --submit', 'Submit manifests for review'],
+    ],
+    next: 'konor request submit ID.',
+  })
+}
+
+/** A draft may be wrong, and is kept; a script must not take it for one that can be published. */
+function notPublishable({ id, problems: errors }: RequestView): KonorError {
+  const message = `request ${id} cannot be published`
+  return new KonorError('KONOR_ENGINE_INVALID', message, { errors })
+}
+
+async function contentOf(
+  path: string | undefined,
+  entries: readonly string[],
+  { file, remove = [], string: asText = false, seal = false, from }: CreateOptions,
+): Promise<object> {
+  if ((path === undefined) === (file === undefined))
+    throw new KonorError('KONOR_CLI_USAGE', 'expected either PATH KEY=VALUE… or -f FILE')
+  if (path === undefined) {
+    if (from !== undefined)
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        '--from cannot be combined with -f, because a manifest lists all entries',
+      )
+    if (seal)
+      throw new KonorError('KONOR_CLI_USAGE', '--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
+    const sources = await readManifests(file ?? [])
+    return { documents: sources.map(({ text }) => text).join('\n---\n') }
+  }
+  if (entries.length + remove.length === 0)
+    throw new KonorError('KONOR_CLI_USAGE', 'expected KEY=VALUE, or --remove KEY')
+  const set = typedEntries(entries, asText)
+  const start = from === undefined ? undefined : versionIn('--from', from)
+  return { changes: [{ path, set, remove, from: start, seal: seal ? Object.keys(set) : undefined }] }
+}
+
+function declareReads(request: Command): void {
+  const list = request
+    .command('ls')
+    .alias('list')
+    .summary('list change requests, newest first')
+    .option('--state <state>', 'filter by state, such as pending-review')
+    .action(async ({ state }: { readonly state?: string }, command: Command) => {
+      const session = await openSession(command)
+      const found = await session.client().list<RequestView>('/api/v1/requests', { state })
+      await session.print(listOf(found, columns, ({ id }) => `request/${id}`))
+    })
+  teach(list, {
+    examples: [['konor request ls --state pending-review', 'List requests that need a review']],
+    next: 'konor request show ID.',
+  })
+
+  const show = request
+    .command('show')
+    .summary('show a change request with its approvals and diff')
+    .argument('<id>', 'request ID')
+    .action(async (id: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const client = session.client()
+      const found = await client.get<RequestView>(route(id))
+      const isOpen = found.plan.digest !== null && found.state !== 'published' && found.state !== 'withdrawn'
+      const diff = isOpen ? await diffOf(session, client, id) : undefined
+      const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
+      await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
+      if (diff !== undefined) tellWarnings(session.io, diff)
+      tellNext(session, found)
+    })
+  teach(show, {
+    examples: [['konor request show ID', 'Review a request before you approve it']],
+    next: 'konor request approve ID.',
+  })
+}
+
+/** What a request would change; undefined, with a note, where central refuses to say it or cannot compile it. */
+async function diffOf({ io }: Session, client: Client, id: string): Promise<DiffView | undefined> {
+  try {
+    return await client.get<DiffView>(`${route(id)}/diff`)
+  } catch (error) {
+    if (!(error instanceof RemoteError)) throw error
+    io.note(`cannot show the diff: ${error.message}`)
+    return undefined
+  }
+}
+
+function renderRequest(
+  { io }: Session,
+  found: RequestView,
+  diff: DiffView | undefined,
+  isWide: boolean,
+): string {
+  const { approvals, reason, problems, job } = found
+  const lines = [
+    ...approvals.map(({ by, at }) => `approved by ${by} at ${at}`),
+    ...(reason === undefined ? [] : [`reason: ${reason}`]),
+    ...problems.map(({ pointer = '', message }) => `problem: ${pointer} ${message}`),
+    ...(job === undefined ? [] : [`published by job/${job}`]),
+  ]
+  return [
+    renderTable([found], columns, isWide),
+    ...lines.map(line => `${line}\n`),
+    diff === undefined ? '' : `\n${renderDiff(diff, io)}`,
+  ].join('')
+}
+
+const STEPS = {
+  submit: [
+    'submit a request for review, and plan it again if it is stale',
+    'konor request ls --state pending-review',
+  ],
+  approve: ["approve a request's plan", 'konor request publish ID'],
+  reject: ['reject a request and return it to its author', 'konor request show ID'],
+  withdraw: ['withdraw a request', 'konor request ls'],
+} as const
+
+function declareSteps(request: Command): void {
+  for (const [step, [summary, next]] of Object.entries(STEPS)) {
+    const verb = request
+      .command(step)
+      .summary(summary)
+      .argument('<id>', 'request ID')
+      .option('--reason <text>', 'comment for other users and the audit log')
+      .action(async (id: string, { reason }: { readonly reason?: string }, command: Command) => {
+        const session = await openSession(command)
+        const client = session.client()
+        const seen = step === 'approve' ? await digestOf(client, id) : {}
+        const body = jsonBody({ reason, ...seen })
+        const found = await client.write<RequestView>('POST', `${route(id)}/${step}`, { body })
+        await session.print(oneOf(found, columns, `request/${id}`))
+        tellNext(session, found)
+      })
+    teach(verb, { examples: [[`konor request ${step} ID`, summary]], next: `${next}.` })
+  }
+}
+
+/** What is approved is the plan as it is while this runs: an edit in between is refused. */
+async function digestOf(client: Client, id: string): Promise<{ readonly digest?: string }> {
+  const { plan } = await client.get<RequestView>(route(id))
+  return plan.digest === null ? {} : { digest: plan.digest }
+}
+
+interface PublishFlags {
+  readonly reason?: string
+  readonly breakGlass?: string
+  readonly wait?: boolean
+}
+
+/** A flag that was typed in the place of the reason is none. */
+function emergencyReason(text: string): string {
+  if (text.trim() === '' || text.startsWith('--'))
+    throw new KonorError('KONOR_CLI_USAGE', '--break-glass: expected a reason')
+  return text
+}
+
+function declarePublish(request: Command): void {
+  const publish = request
+    .command('publish')
+    .summary('roll out an approved request')
+    .argument('<id>', 'request ID')
+    .option('--reason <text>', 'comment for other users and the audit log')
+    .option(
+      '--break-glass <reason>',
+      'publish without approvals in an emergency; requires the admin role, and the reason is audited',
+      emergencyReason,
+    )
+    .option('--wait', 'wait for the job to finish')
+    .action(async (id: string, { reason, breakGlass, wait }: PublishFlags, command: Command) => {
+      const session = await openSession(command)
+      const client = session.client()
+      const body = jsonBody({ reason, breakGlass })
+      const before = breakGlass === undefined ? undefined : await client.get<RequestView>(route(id))
+      if (before?.state === 'rejected')
+        session.io.note(`this request was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
+      const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body })
+      if (wait !== true || found.job === undefined) {
+        await session.print(oneOf(found, columns, `request/${id}`))
+        return session.io.note(`published by job/${found.job}; check it with: konor job show ${found.job}`)
+      }
+      await followJob(session, client, await client.get<JobView>(`/api/v1/jobs/${found.job}`))
+    })
+  teach(publish, {
+    examples: [
+      ['konor request publish ID --wait', 'Publish a request and wait for the rollout'],
+      ['konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency'],
+    ],
+    next: 'konor rollout status GROUP.',
+  })
+}
+
+function tellNext(
+  { io }: Session,
+  { id, state, needed, affects, approvals, plan, unless }: RequestView,
+): void {
+  // Each Namespace counts its own publishers, so a request can have `needed` approvals and still lack one.
+  const left = Math.max(1, needed - approvals.length)
+  const whose = affects === undefined ? '' : ` (from publishers of ${affects.join(' and ')})`
+  const next = {
+    draft:
+      plan.digest === null
+        ? 'the draft is saved but cannot be submitted: withdraw it and create a corrected request'
+        : `submit it with: konor request submit ${id}`,
+    'pending-review': `needs ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. Another publisher can approve it with: konor request approve ${id}`,
+    approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
+    rejected: `submit it again with: konor request submit ${id}`,
+    stale: `the request is stale; review it and submit it again with: konor request submit ${id}`,
+    published: undefined,
+    withdrawn: undefined,
+  }[state]
+  if (next !== undefined) io.note(next)
+}
+
+function route(id: string): string {
+  return `/api/v1/requests/${encodeURIComponent(id.replace(/^request\//, ''))}`
+}
+
+function collected(one: string, before: readonly string[] | undefined): readonly string[] {
+  return [...(before ?? []), one]
+}

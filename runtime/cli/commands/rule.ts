@@ -1,0 +1,73 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import type { Checks, DocumentKind, RuleSpec } from '../../core/manifest/document-kind.ts'
+import { readManifests } from '../manifest-files.ts'
+import { ExitWith } from '../run-program.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+
+interface Tried {
+  readonly rule: string
+  readonly name: string
+  readonly passed: boolean
+  readonly problem?: string
+}
+
+/** `konor rule`: what an author needs before a central hears of a rule. */
+export function declareRule(program: Command): void {
+  const rule = program.command('rule').summary('test deployment rules')
+  rule.description('Test deployment rules in local files. This command does not contact central.')
+  const verb = rule
+    .command('test')
+    .summary("run a rule's examples")
+    .description("Run a rule's examples. Exit code 0 means that all passed, and 1 means that one failed.")
+    .argument('<file>', 'manifest file or directory with rules that have `examples`')
+    .action(async (file: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const results = await tryExamples(file)
+      const lineOf = ({ rule: path, name, passed, problem }: Tried): string =>
+        passed
+          ? `${session.io.paint('green', '✔')} ${path}: ${name}\n`
+          : `${session.io.paint('red', '✘')} ${path}: ${name}\n    ${problem}\n`
+      await session.print({
+        data: results,
+        names: [...new Set(results.map(one => `rule${one.rule}`))],
+        text: () => results.map(lineOf).join(''),
+      })
+      if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
+    })
+  for (const one of [rule, verb])
+    teach(one, {
+      examples: [['konor rule test rules.yaml', 'Run every example in a file']],
+      next: 'konor apply -f FILE, then list the rule in the `rules` of a Namespace to enforce it.',
+    })
+}
+
+async function tryExamples(file: string): Promise<readonly Tried[]> {
+  const [{ parseManifests }, { exampleProblem }] = await Promise.all([
+    import('../../core/manifest/parse-manifests.ts'),
+    import('../../core/manifest/rule-examples.ts'),
+  ])
+  const documents = parseManifests(await readManifests([file]), KINDS.map(withoutExamples))
+  const results = documents.flatMap(document => {
+    if (document.kind !== 'Plain' || document.of !== 'rule') return []
+    const { expression, examples = [] } = document.spec as unknown as RuleSpec
+    return examples.map((example): Tried => {
+      const problem = exampleProblem(expression, example)
+      const tried = { rule: document.name, name: example.name }
+      return problem === undefined ? { ...tried, passed: true } : { ...tried, passed: false, problem }
+    })
+  })
+  if (results.length > 0) return results
+  throw new KonorError('KONOR_CLI_USAGE', `${file} has no rule with examples: add them in \`spec.examples\``)
+}
+
+/** An apply stops at the first example that does not come true; here each one gets its line. */
+function withoutExamples(kind: DocumentKind): DocumentKind {
+  const lenient = (checks: Checks): Checks => ({
+    ...checks,
+    rule: spec => checks.rule({ ...spec, examples: [] }),
+  })
+  return { ...kind, check: (document, checks, text) => kind.check?.(document, lenient(checks), text) ?? [] }
+}

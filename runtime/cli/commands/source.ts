@@ -1,0 +1,59 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { SyncView } from '../../core/contract/source-views.ts'
+import { shortCommit } from '../../core/kinds/plain-kind.ts'
+import { troubleOf } from '../../core/kinds/source/source.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+
+/** Steers the repositories and folders that central follows. */
+export function declareSource(program: Command): void {
+  const source = program.command('source').summary('sync manifests from a Git repository or folder')
+  source.description(
+    'Sync the Git repositories and folders that central polls. Create a Source with konor apply.',
+  )
+  const now = ['konor source sync platform', 'Sync now and list the changes'] as const
+  teach(source, { examples: [now], next: 'konor get sources.' })
+  const sync = source
+    .command('sync')
+    .summary('sync a source now and wait for the result')
+    .description(
+      'Sync a source now and wait for the result. The command exits with code 8 if a file is invalid or a resource was not removed. It exits with code 6 if the source cannot be read.',
+    )
+    .argument('<name>', 'source name, as listed by konor get sources')
+    .option('--prune', 'remove resources even if most of the source disappeared at once')
+    .action(async (name: string, { prune }: { readonly prune?: true }, command: Command) => {
+      const session = await openSession(command)
+      const route = `/api/v1/sources/${encodeURIComponent(name)}/sync`
+      const view = await session.client('patient').write<SyncView>('POST', route, { query: { prune } })
+      await session.print({
+        data: view,
+        names: view.changes.map(({ address }) => address),
+        text: () => textOf(view),
+      })
+      const { state } = view.source.status
+      if (state === 'synced') return
+      const code = state === 'partial' ? 'KONOR_SOURCE_PARTIAL' : 'KONOR_SOURCE_UNREADABLE'
+      throw new KonorError(
+        code,
+        `source ${name}: ${troubleOf(view.source) ?? 'the source changed during the sync'}`,
+      )
+    })
+  teach(sync, {
+    examples: [now, ['konor source sync platform --prune', 'Confirm a mass removal']],
+    next: 'konor describe source NAME.',
+  })
+}
+
+function textOf({ changes, source: { name, status } }: SyncView): string {
+  const lines = changes.map(({ address, change }) => `${change} ${address}`)
+  if (status.state === 'synced' || status.state === 'partial') {
+    const at = status.commit === undefined ? '' : ` at ${shortCommit(status.commit)}`
+    lines.push(
+      ...status.problems.map(({ file, line, message }) => `invalid ${file}:${line}: ${message}`),
+      ...status.kept.map(({ address, reason }) => `kept ${address}: ${reason}`),
+      `read source ${name}${at}: ${changes.length === 0 ? 'nothing' : changes.length} changed`,
+    )
+  }
+  return lines.map(line => `${line}\n`).join('')
+}

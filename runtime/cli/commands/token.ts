@@ -1,0 +1,159 @@
+import { labelsText, type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isLoopback } from '../../core/contract/rest-terms.ts'
+import type { TokenView } from '../../core/contract/views.ts'
+import type { CliIo } from '../cli-io.ts'
+import { jsonBody } from '../client/client.ts'
+import { tokenColumns } from '../output/columns.ts'
+import { listOf } from '../output/print.ts'
+import { openSession } from '../session.ts'
+import { parseLabel } from '../settings/agent-settings.ts'
+import { teach } from '../verb.ts'
+
+interface Created {
+  readonly id: string
+  readonly token: string
+  readonly address?: string
+  readonly uses: number
+  readonly expiresAt: string
+}
+
+interface CreateOptions {
+  readonly label?: readonly string[]
+  readonly namespace?: string
+  readonly uses?: string
+  readonly ephemeral?: true
+  readonly expires?: string
+}
+
+export function declareToken(program: Command): void {
+  const token = program.command('token').summary('manage join tokens')
+  token.description(
+    'Manage join tokens. An agent uses a token to join a group, to get labels, or both. Group selectors match only labels from a join token.',
+  )
+  declareCreate(token)
+  const list = token
+    .command('ls')
+    .alias('list')
+    .summary('list join tokens, without their secrets')
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const tokens = await session.client().list<TokenView>('/api/v1/tokens')
+      await session.print(listOf(tokens, tokenColumns, ({ id }) => `token/${id}`))
+    })
+  teach(list, {
+    examples: [['konor token ls', 'List tokens with their state and expiry']],
+    next: 'konor token revoke ID.',
+  })
+
+  const revoke = token
+    .command('revoke')
+    .summary('revoke a join token; nodes that already joined remain')
+    .argument('<id>', 'token ID, as listed by `konor token ls`')
+    .action(async (id: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      await session.client().write('DELETE', `/api/v1/tokens/${encodeURIComponent(id)}`)
+      await session.print({
+        data: { id, revoked: true },
+        names: [`token/${id}`],
+        text: () => `token/${id} revoked\n`,
+      })
+    })
+  teach(revoke, { examples: [['konor token revoke t-4f', 'Revoke a leaked token']], next: 'konor token ls.' })
+  teach(token, {
+    examples: [['konor token create payments-prod', 'Create a token for one node']],
+    next: 'konor agent --token TOKEN on the node.',
+  })
+}
+
+function declareCreate(token: Command): void {
+  const create = token
+    .command('create')
+    .summary('create a join token')
+    .description(
+      'Create a join token. The command prints only the token on standard output. You cannot retrieve the token later.',
+    )
+    .argument('[group]', 'group that the node joins')
+    .option(
+      '--label <key=value>',
+      'label to assign to the node; group selectors match only these labels (repeatable)',
+      (one: string, all: readonly string[] | undefined) => [...(all ?? []), one],
+    )
+    .option('--namespace <path>', 'Namespace that owns the labeled nodes (default: the cluster)')
+    .option('--uses <count>', 'number of nodes that may join with the token')
+    .option('--expires <duration>', 'lifetime, such as 30m, 24h or 7d')
+    .option(
+      '--ephemeral',
+      'for short-lived nodes such as pods. Central removes each node after it stops and frees its use of the token (default: 1000 nodes at a time, for 365d)',
+    )
+    .action(async (group: string | undefined, options: CreateOptions, command: Command) => {
+      const binds = bindsOf(group, options)
+      const session = await openSession(command)
+      const body = jsonBody({
+        ...binds,
+        ...usesOf(options.uses),
+        ...(options.ephemeral && { ephemeral: true }),
+        ...(options.expires === undefined ? {} : { expires: options.expires }),
+      })
+      const route =
+        group === undefined ? '/api/v1/tokens' : `/api/v1/groups/${encodeURIComponent(group)}/tokens`
+      const created = await session.client().write<Created>('POST', route, { body })
+      await session.print({
+        data: created,
+        names: [`token/${created.id}`],
+        text: () => `${created.token}\n`,
+      })
+      const uses = created.uses === 1 ? 'one node' : `${created.uses} nodes`
+      const what = [group ?? [], binds === undefined ? [] : `with labels ${labelsText(binds)}`]
+        .flat()
+        .join(' ')
+      session.io.note(
+        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}`,
+      )
+      warnOfLoopback(session.io, created)
+      // Only where a terminal has shown the token already: standard error of a script is often a log.
+      const given =
+        session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
+      session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
+    })
+  teach(create, {
+    examples: [
+      ['konor token create payments-prod > token', 'Create a token for one node'],
+      ['konor token create payments-prod --uses 50 --expires 1h', 'Create a token for an autoscaling group'],
+      ['konor token create payments-prod --ephemeral', 'Create a token for the pods of a workload'],
+      ['konor token create --label role=web --uses 50', 'Label nodes for groups that select with spec.nodes'],
+    ],
+    next: 'konor agent --token-file FILE on the node, then konor get nodes.',
+  })
+}
+
+function warnOfLoopback(io: CliIo, { address }: Created): void {
+  const hosts = address?.split(',').map(one => one.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
+  if (hosts?.every(isLoopback) !== true) return
+  io.note(
+    `warning: the token contains the address ${address}, which works only on central's machine. For other machines, start central with --link and --advertise, then create a new token`,
+  )
+}
+
+function bindsOf(
+  group: string | undefined,
+  { label = [], namespace }: CreateOptions,
+): NodeLabels | undefined {
+  const usage = (message: string): KonorError => new KonorError('KONOR_CLI_USAGE', message)
+  if (label.length === 0) {
+    if (namespace !== undefined) throw usage('--namespace requires --label')
+    if (group === undefined) throw usage('a token needs a GROUP, a --label KEY=VALUE, or both')
+    return undefined
+  }
+  const labels = Object.fromEntries(label.map(parseLabel))
+  if (Object.keys(labels).length < label.length) throw usage('--label: specify each key only once')
+  return { labels, ...(namespace !== undefined && { namespace }) }
+}
+
+function usesOf(text: string | undefined): { readonly uses?: number } {
+  if (text === undefined) return {}
+  const uses = Number(text)
+  if (Number.isSafeInteger(uses) && uses > 0) return { uses }
+  throw new KonorError('KONOR_CLI_USAGE', `--uses: expected a positive integer, got ${JSON.stringify(text)}`)
+}

@@ -1,0 +1,257 @@
+import { hostname } from 'node:os'
+import process from 'node:process'
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Environment } from '../../server/api/api-context.ts'
+import type { CentralOptions, RunningCentral } from '../../server/central/start-central.ts'
+import type { SharedCentralOptions } from '../../server/central/start-shared-central.ts'
+import type { PresetName } from '../../network/gossip/core/config.ts'
+import type { IdentityProvider } from '../../core/identity/identity-provider.ts'
+import { natsSizeBytes } from '../../journal/jetstream/log-storage.ts'
+import { isNatsUrl, natsAddressOf } from '../../journal/jetstream/nats-address.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
+import type { Reloads } from '../../lib/ports/reloads.ts'
+import { REHEARSALS_RUNNING_MAX } from '../../core/rehearsals/rehearsals.ts'
+import { type ProgramParts, teach } from '../verb.ts'
+import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
+import { programVersion } from '../program-version.ts'
+import { openSession, sectionSettings } from '../session.ts'
+import {
+  accessSettings,
+  analyticsSettings,
+  publicAddress,
+  checkSettings,
+  identitySettings,
+  tlsSettings,
+} from '../settings/central-settings.ts'
+import { writableDataDir } from '../settings/default-paths.ts'
+import { beginReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
+import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
+import { traceSettings } from '../settings/trace-settings.ts'
+
+const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
+const NEXT_WHILE_LOOKING =
+  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
+
+/** `keyFile` is set for a data directory other than the default, where the CLI does not find the root key. */
+function nextSteps(role: string | undefined, keyFile: string | undefined): string {
+  const next = role === 'looking' ? NEXT_WHILE_LOOKING : NEXT
+  return keyFile ? `to use the CLI, run: export KONOR_API_KEY_FILE=${keyFile}\n${next}` : next
+}
+
+export function declareUp(program: Command, { simulator }: ProgramParts): void {
+  const verb = program
+    .command('up')
+    .summary('run a central')
+    .description(
+      'Run a central, the control plane. The first start creates its keys and writes the root key to DIR/admin.key. SIGHUP reloads certificates, secrets and the log level.',
+    )
+    // A flag alone: as a variable or in a file it would stay, and an old machine would take the fleet at each start.
+    .option(
+      '--take-over',
+      'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
+    )
+    .action(async ({ takeOver = false }: { readonly takeOver?: boolean }, command: Command) => {
+      const reloads = new SignalledReloads()
+      const session = await openSession(command)
+      const settings = await sectionSettings(command, 'up')
+      const options = centralOptions(settings, reloads)
+      const { rootLogger, ...ports } = await programPorts('konor', settings)
+      const shared = sharedJournal(settings)
+      let depose: (cause: unknown) => void = () => undefined
+      const ended = new Promise<unknown>(resolve => (depose = resolve))
+      const identity = await identityProvider(settings, ports.clock, reloads)
+      const traces = await openTraces(settings, ports, reloads)
+      const auditLog = await openAuditLog(settings, ports)
+      const all = {
+        ...options,
+        auditLog,
+        ...(identity === undefined ? {} : { identity }),
+        ...(traces === undefined ? {} : { tracer: traces.tracer }),
+        ...ports,
+        rehearser: await simulator.rehearser(REHEARSALS_RUNNING_MAX),
+        version: programVersion(),
+        takeOver,
+        onDeposed: depose,
+      }
+      if (shared !== undefined) await checkNatsFilesAtReloads(shared.log, reloads)
+      const central = await start(all, shared)
+      const { httpUrl, linkAddress, gossipAddress, adminKeyFile } = central
+      await session.print({
+        data: { httpUrl, linkAddress, gossipAddress, adminKeyFile, pid: process.pid },
+        names: [`central/${httpUrl}`],
+        text: () =>
+          `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
+      })
+      session.io.note(nextSteps(central.control.health().role, settings.text('data') && adminKeyFile))
+      const file = session.settings.text('config')
+      beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
+        sectionSettings(command, 'up'),
+      )
+      const close = async (): Promise<void> => {
+        await central.close()
+        await Promise.all([traces?.close(), auditLog?.close()])
+      }
+      await runUntilSignalled({ logger: ports.logger, close, ended })
+    })
+  declareSettings(verb, 'up')
+  teach(verb, {
+    examples: [
+      ['konor up', 'Listen on loopback only'],
+      [
+        'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
+        'Accept agents and API calls from other machines',
+      ],
+      [
+        'konor up --journal nats://n1:4222,nats://n2:4222,nats://n3:4222 --cluster-key cluster.key',
+        'Run one central of a high availability cluster',
+      ],
+    ],
+    next: 'konor apply -f FILE, then konor token create GROUP for the first agent.',
+  })
+}
+
+/** The client of NATS is loaded only when it is needed. */
+async function start(options: CentralOptions, shared: SharedJournal | undefined): Promise<RunningCentral> {
+  for (const warning of proxyWarnings(process.env)) options.logger.warn({}, warning)
+  if (shared === undefined) {
+    const { startCentral } = await import('../../server/central/start-central.ts')
+    return startCentral(options)
+  }
+  const { startSharedCentral } = await import('../../server/central/start-shared-central.ts')
+  return startSharedCentral({ ...options, ...shared })
+}
+
+/** The client reads them by itself for each connection, and is silent about a bad one: a reload names it. */
+async function checkNatsFilesAtReloads(
+  { credsFile, tlsCaFile }: SharedJournal['log'],
+  reloads: Reloads,
+): Promise<void> {
+  const { readAuthority, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
+  if (credsFile !== undefined)
+    reloadedSecret(reloads, 'the NATS credentials', () => readCredentials(credsFile))
+  if (tlsCaFile !== undefined)
+    reloadedSecret(reloads, 'the NATS CA certificate', () => readAuthority(tlsCaFile))
+}
+
+/** The client of the identity provider is loaded only when one is set. */
+async function identityProvider(
+  settings: Settings,
+  clock: Clock,
+  reloads: Reloads,
+): Promise<IdentityProvider | undefined> {
+  const said = identitySettings(settings, reloads)
+  if (said === undefined) return undefined
+  const { OidcProvider } = await import('../../core/identity/oidc-provider.ts')
+  return new OidcProvider(said, clock)
+}
+
+async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>) {
+  const file = settings.text('audit-log')
+  if (file === undefined) return undefined
+  const { AuditFile } = await import('../../lib/ports/node/audit-file.ts')
+  return AuditFile.open(file, clock, logger).catch((cause: NodeJS.ErrnoException) => {
+    throw new KonorError('KONOR_CLI_USAGE', `--audit-log: cannot write ${file} (${cause.code})`, { cause })
+  })
+}
+
+/** The exporter is loaded only when a collector is set. */
+async function openTraces(
+  settings: Settings,
+  { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>,
+  reloads: Reloads,
+) {
+  const said = traceSettings(settings, process.env, reloads)
+  if (said === undefined) return undefined
+  const { OtlpExporter } = await import('../../lib/tracing/otlp-exporter.ts')
+  const { Tracer } = await import('../../lib/tracing/tracer.ts')
+  const resource = { 'service.version': programVersion(), 'host.name': hostname(), ...said.resource }
+  const exporter = new OtlpExporter({ ...said, resource }, clock, logger)
+  logger.info({ collector: said.endpoint.host }, 'exporting traces')
+  return { tracer: new Tracer(exporter), close: () => exporter.close() }
+}
+
+type SharedJournal = Pick<
+  SharedCentralOptions,
+  'log' | 'serverBytesMax' | 'clusterKeyFile' | 'advertiseHttp' | 'isGossipByDefault'
+>
+
+/** Undefined for a journal of one central alone. */
+function sharedJournal(settings: Settings): SharedJournal | undefined {
+  const url = settings.text('journal') ?? ''
+  if (url === 'sqlite:' || url === 'sqlite') return undefined
+  if (!isNatsUrl(url))
+    throw new KonorError('KONOR_CLI_USAGE', `--journal ${url}: expected sqlite: or nats://HOST:PORT[,…]`)
+  const clusterKeyFile = settings.text('cluster-key')
+  if (clusterKeyFile === undefined)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      'a journal on NATS requires --cluster-key FILE: create one with `konor cluster-key FILE`',
+    )
+  const advertiseHttp = settings.text('advertise-http')
+  const maxFileStore = settings.text('nats-max-file-store')
+  return {
+    log: natsAddressOf(url, {
+      name: settings.text('journal-name'),
+      credsFile: settings.text('nats-creds'),
+      tlsCaFile: settings.text('nats-tls-ca'),
+    }),
+    ...(maxFileStore === undefined ? {} : { serverBytesMax: natsSizeBytes(maxFileStore) }),
+    clusterKeyFile,
+    isGossipByDefault: settings.origin('gossip') === 'fallback',
+    ...(advertiseHttp === undefined ? {} : { advertiseHttp: originOf(advertiseHttp) }),
+  }
+}
+
+function originOf(url: string): string {
+  if (/^https?:\/\/[^/]+\/?$/.test(url) && URL.canParse(url)) return new URL(url).origin
+  const got = JSON.stringify(url)
+  throw new KonorError('KONOR_CLI_USAGE', `--advertise-http: expected http[s]://HOST:PORT, got ${got}`)
+}
+
+function centralOptions(settings: Settings, reloads: Reloads) {
+  const advertise = settings.text('advertise')
+  const rateLimitPerSecond = settings.count('rate-limit')
+  const keepHistoryMs = settings.durationMs('keep-history')
+  const backupAgeMsMax = settings.durationMs('alert-backup-age')
+  const { path: publicPath } = publicAddress(settings)
+  const label = settings.text('label')
+  const tls = tlsSettings(settings, reloads)
+  const swarm = swarmSettings(settings)
+  const valueKeysFile = settings.text('value-keys')
+  return {
+    dataDir: writableDataDir(settings.text('data'), process.env),
+    http: addressOf(settings, 'http'),
+    link: addressOf(settings, 'link'),
+    gossip: addressOf(settings, 'gossip'),
+    gossipPreset: settings.text('gossip-preset') as PresetName,
+    insecureHttp: settings.isOn('insecure-http'),
+    access: accessSettings(settings),
+    analytics: analyticsSettings(settings, reloads),
+    reloads,
+    ...(swarm === undefined ? {} : { swarm }),
+    ...(valueKeysFile === undefined ? {} : { valueKeysFile }),
+    ...(publicPath === undefined ? {} : { publicPath }),
+    ...(label === undefined ? {} : { environment: environmentOf(label) }),
+    ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
+    ...(backupAgeMsMax === undefined ? {} : { backupAgeMsMax }),
+    ...checkSettings(settings),
+    ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
+    ...(advertise === undefined ? {} : { advertise: addressOf(settings, 'advertise') }),
+    ...(tls === undefined ? {} : { tls }),
+  }
+}
+
+function addressOf(settings: Settings, name: string): string {
+  const address = settings.text(name) ?? ''
+  if (/^(\[[0-9a-fA-F:.]+\]|[^:\s]+):\d{1,5}$/.test(address)) return address
+  throw new KonorError('KONOR_CLI_USAGE', `--${name}: expected HOST:PORT, got ${JSON.stringify(address)}`)
+}
+
+function environmentOf(given: string): Environment {
+  const [, label, colour] = /^([^=]{1,40})(?:=(#[0-9a-f]{3,8}|[a-z]{3,30}))?$/i.exec(given) ?? []
+  if (label !== undefined) return colour === undefined ? { label } : { label, colour }
+  const expected = '--label: expected NAME or NAME=COLOR, such as production=crimson or staging=#2a6f97'
+  throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(given)}`)
+}

@@ -1,0 +1,58 @@
+import process from 'node:process'
+import type { Command } from 'commander'
+import type { EventView } from '../../core/contract/views.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import type { StreamedEvent } from '../../client/event-stream.ts'
+import { openSession, type Session } from '../session.ts'
+import { teach } from '../verb.ts'
+
+export function declareWatch(program: Command): void {
+  const verb = program
+    .command('watch')
+    .summary('stream cluster events')
+    .description(
+      'Stream cluster events, one per line, until you press Ctrl-C. After a lost connection, the stream resumes without gaps.',
+    )
+    .argument('[group]', 'show only the events of this group')
+    .option('--since <event>', 'start after this event ID (TIMELINE-SEQ.K), or this long ago, such as 10m')
+    .action(async (group: string | undefined, options: { readonly since?: string }, command: Command) => {
+      const session = await openSession(command)
+      const stopped = new AbortController()
+      // A group that is not there has no events: better said at once than waited for.
+      if (group !== undefined) await session.client().get(`/api/v1/groups/${encodeURIComponent(group)}`)
+      if (session.settings.durationMs('timeout') !== undefined)
+        nodeClock.startTimer(session.followTimeoutMs, () => stopped.abort())
+      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
+      const client = session.client()
+      const events = client.events({
+        group,
+        since: options.since,
+        signal: stopped.signal,
+        awayMsMax: Infinity,
+        onConnected: async isAgain =>
+          isAgain ? session.io.note('reconnected; missed events follow') : client.learnOthers(),
+        onLost(cause) {
+          if (cause !== undefined) session.io.detail(`stream interrupted: ${String(cause)}`)
+          session.io.note('connection lost; reconnecting …')
+        },
+      })
+      for await (const event of events) session.io.out(`${lineOf(session, event)}\n`)
+    })
+  teach(verb, {
+    examples: [
+      ['konor watch payments-prod', 'Stream the events of one group'],
+      ['konor watch --since 1h30m', 'Print recent events, then stream new ones'],
+      ['konor watch -o jsonl | jq .type', 'Stream events as JSON lines'],
+    ],
+    next: 'konor describe KIND NAME shows the resource in an event.',
+  })
+}
+
+function lineOf({ format, io }: Session, { event, data }: StreamedEvent): string {
+  if (format !== 'table' && format !== 'wide') return data
+  if (event === 'reset')
+    return io.paint('yellow', 'earlier events are no longer available; continuing from now')
+  const view = JSON.parse(data) as EventView
+  const details = Object.entries(view.data).map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+  return [io.paint('dim', view.at), view.address, io.paint('cyan', view.type), ...details].join('  ')
+}

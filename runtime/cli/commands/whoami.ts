@@ -1,0 +1,46 @@
+import type { Command } from 'commander'
+import type { WhoView } from '../../core/contract/request-views.ts'
+import { renderTable } from '../output/print.ts'
+import { openSession } from '../session.ts'
+import { teach } from '../verb.ts'
+
+export function declareWhoAmI(program: Command): void {
+  const verb = program
+    .command('whoami')
+    .summary('show your identity, teams and roles')
+    .description(
+      'Show the API key or user that you are authenticated as, with your teams and your role at each path.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const session = await openSession(command)
+      const data = await session.client().get<WhoView>('/api/v1/whoami')
+      const { kind, name, teams, roles, warning } = data
+      const who = `${kind}/${name}${teams.length === 0 ? '' : ` (teams: ${teams.join(', ')})`}\n`
+      await session.print({
+        data,
+        names: [`${kind}/${name}`],
+        text: isWide => `${who}${renderTable(roles, ROLE_COLUMNS, isWide)}${openText(data)}`,
+      })
+      if (warning !== undefined) session.io.note(warning)
+    })
+  teach(verb, {
+    examples: [
+      ['konor whoami', 'Check the current API key or sign-in'],
+      ['KONOR_API_KEY=$TOKEN konor whoami', 'Check a token from the identity provider'],
+    ],
+    next: 'konor get namespaces lists owners and required approvals.',
+  })
+}
+
+/** A list of roles alone would look as if all other paths were closed. */
+function openText({ elsewhere, strictAccess }: WhoView): string {
+  if (strictAccess === true)
+    return 'strict access is on: only operators can access paths outside a Namespace\n'
+  const may = elsewhere === 'viewer' ? 'read them' : 'read and change them'
+  return `paths outside a Namespace are open to every API key: you may ${may}\n`
+}
+
+const ROLE_COLUMNS = [
+  { title: 'PATH', cell: ({ path }: WhoView['roles'][number]) => path },
+  { title: 'ROLE', cell: ({ role }: WhoView['roles'][number]) => role },
+]

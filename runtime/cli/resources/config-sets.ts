@@ -1,0 +1,62 @@
+import type { HistoryView } from '../../core/contract/views.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import { type ConfigSetRow, configSet, historyColumns } from '../../core/kinds/configset/configset.ts'
+import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'
+import { listOf } from '../output/print.ts'
+import { description, NEWEST } from './describe-view.ts'
+import type { Client } from '../client/client.ts'
+import { type Thing, thing } from './thing.ts'
+
+interface Head {
+  readonly path: string
+  readonly version: number
+  readonly by: string
+}
+
+/** The path of a ConfigSet in a URL: a list ends in a slash. */
+export function configRoute(path: string): string {
+  return `/api/v1/config/${path.split('/').filter(Boolean).map(encodeURIComponent).join('/')}/`
+}
+
+const { columns } = configSet
+const nameOf = (set: unknown): string => `configset${configSet.nameOf(set)}`
+
+/** ConfigSets are read as directories of keys, not as one thing by its name. */
+export const configSets: Thing = {
+  ...thing<ConfigSetRow>(configSet, ['get', 'describe', 'delete', 'wait']),
+  route: configRoute,
+  list: async client => listOf(await client.list<unknown>('/api/v1/config/'), columns, nameOf),
+  async one(client, path) {
+    const set = await setAt(client, path)
+    return { ...listOf([set], columns, nameOf), data: viewOf(set) }
+  },
+  async whole(client) {
+    const rows = await client.list<ConfigSetRow>('/api/v1/config/')
+    const sets: ConfigSetRow[] = []
+    for (const { path } of rows) sets.push(await setAt(client, path))
+    return { ...listOf(sets, columns, nameOf), data: sets }
+  },
+  async describe(client, path) {
+    const head = await client.get<Head>(configRoute(path), { limit: 1 })
+    const items = await client.list<EntryRow>(configRoute(path), { version: head.version })
+    const route = `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
+    const { items: history } = await client.get<{ items: HistoryView[] }>(route, { limit: NEWEST })
+    return description(`configset${head.path}`, { ...head, items, history }, [
+      { title: '', content: [{ ...head, keys: items.length }], columns: headColumns },
+      { title: 'Entries', content: items, covered: coveredEntries(items), columns: entryColumns },
+      { title: 'History', content: history, columns: historyColumns },
+    ])
+  },
+}
+
+async function setAt(client: Client, path: string) {
+  const head = await client.get<Head>(configRoute(path), { limit: 1 })
+  const items = await client.list(configRoute(path), { version: head.version })
+  return { ...head, keys: items.length, items, next: null }
+}
+
+function viewOf({ keys: _keys, ...view }: Awaited<ReturnType<typeof setAt>>) {
+  return view
+}
+
+const headColumns: readonly Column<Head & ConfigSetRow>[] = [...columns, { title: 'BY', cell: set => set.by }]

@@ -1,0 +1,109 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type {
+  DependenciesView,
+  DependencyNode,
+  QuotaView,
+  Touched,
+} from '../../core/contract/platform-views.ts'
+import type { Column } from '../../core/kinds/column.ts'
+import type { Client } from '../client/client.ts'
+import { block } from '../output/deployment-text.ts'
+import { type Printable, renderTable } from '../output/print.ts'
+import { type Thing, thing } from './thing.ts'
+
+/** Which deployment needs which; with a path, what a change of that one would touch. */
+export const dependencies: Thing = {
+  ...thing({ singular: 'dependencies', plural: 'dependencies', columns: [], nameOf: String }, ['get']),
+  list: client => dependenciesOf(client),
+  one: dependenciesOf,
+}
+
+async function dependenciesOf(client: Client, path?: string): Promise<Printable> {
+  const view = await client.get<DependenciesView>('/api/v1/dependencies', { path })
+  const { nodes, touches, unconnected } = view
+  const text = (isWide: boolean): string =>
+    [
+      renderTable(nodes, columnsOf(view), isWide),
+      touches === undefined
+        ? ''
+        : block(`Impact of a change to the outputs of ${path}`, touchedLines(touches)),
+      path !== undefined || unconnected === 0
+        ? ''
+        : `Not listed: ${unconnected} with no dependencies or dependents\n`,
+    ]
+      .filter(part => part !== '')
+      .join('\n')
+  const svg = async (): Promise<string> => {
+    const [{ pictureOf }, { placeHere }, { svgFile }] = await Promise.all([
+      import('../../core/drawing/dependency-picture.ts'),
+      import('../../core/drawing/lay-out-here.ts'),
+      import('../../core/drawing/shapes.ts'),
+    ])
+    const picture = pictureOf(view, path)
+    return svgFile(picture.shapes(placeHere(picture.graph)))
+  }
+  return { data: view, names: nodes.map(node => `deployment${node.path}`), text, svg }
+}
+
+function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>[] {
+  const needs = new Map<string, readonly string[]>()
+  for (const { from, to, outputs } of edges)
+    needs.set(from, [...(needs.get(from) ?? []), ...outputs.map(output => `${to}#${output}`)])
+  return [
+    { title: 'STEP', cell: ({ step }) => step },
+    { title: 'PATH', cell: ({ path }) => path },
+    { title: 'STATE', cell: ({ state, held }) => (held ? `${state} (held)` : state) },
+    { title: 'OFFER', cell: ({ uses }) => uses },
+    { title: 'GROUPS', cell: node => node.for.join(','), wide: true },
+    {
+      title: 'DEPENDS-ON',
+      cell: ({ path, needsOthers }) =>
+        [...(needs.get(path) ?? []), ...(needsOthers ? ['(not shared with you)'] : [])].join(',') ||
+        undefined,
+    },
+  ]
+}
+
+function touchedLines({ deployments, groups, hasOthers }: Touched): readonly string[] {
+  const lines = [
+    ...deployments.map(path => `may be planned again: ${path}`),
+    ...groups.map(group => `may roll out to group: ${group}`),
+    ...(hasOthers ? ['may affect other resources that you cannot read'] : []),
+  ]
+  return lines.length > 0 ? lines : ['no other deployment or group is affected']
+}
+
+type Limit = QuotaView['limits'][number] & Pick<QuotaView, 'path'>
+
+const limitColumns: readonly Column<Limit>[] = [
+  { title: 'NAMESPACE', cell: ({ path }) => path },
+  { title: 'RESOURCE', cell: ({ of }) => of },
+  { title: 'USED', cell: ({ used }) => used },
+  { title: 'MAX', cell: ({ max }) => max },
+  { title: 'REMAINING', cell: ({ used, max }) => Math.max(0, max - used) },
+]
+
+/** How much namespaces allow, and how much of that is ordered; with a path, all quotas that hold there. */
+export const quotas: Thing = {
+  ...thing({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
+  list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
+  async one(client, path) {
+    if (!isPath(path))
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        `${JSON.stringify(path)}: expected a path such as /shop/staging`,
+      )
+    const all = await client.list<QuotaView>('/api/v1/quotas')
+    return quotasOf(all.filter(quota => `${path}/`.startsWith(`${quota.path}/`)))
+  },
+}
+
+function quotasOf(views: readonly QuotaView[]): Printable {
+  const rows = views.flatMap(({ path, limits }) => limits.map(limit => ({ path, ...limit })))
+  return {
+    data: views,
+    names: views.map(({ path }) => `quota${path}`),
+    text: isWide => renderTable(rows, limitColumns, isWide),
+  }
+}

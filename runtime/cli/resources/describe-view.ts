@@ -1,0 +1,79 @@
+import type { Column } from '../../core/kinds/column.ts'
+import type { Part } from '../../core/kinds/part.ts'
+import type { Client } from '../client/client.ts'
+import { type Printable, titledTable } from '../output/print.ts'
+
+/** How many of the newest revisions or versions a description shows. */
+export const NEWEST = 10
+
+interface Described<View> {
+  /** `kind/name`. */
+  readonly name: string
+  readonly route: string
+  readonly columns: readonly Column<View>[]
+  readonly parts: readonly Part[]
+}
+
+/** Reads a thing and the lists below it that its parts name; its data is all of that in one object. */
+export async function describeView<View>(
+  client: Client,
+  { name, route, columns, parts }: Described<View>,
+): Promise<Printable> {
+  const [view, ...lists] = await Promise.all([
+    client.get<View>(route),
+    ...parts.map(({ below }) => (below === undefined ? undefined : listBelow(client, route, below))),
+  ])
+  const belows = parts.flatMap(({ below }, index) =>
+    below === undefined ? [] : [[below.list, lists[index]] as const],
+  )
+  const shown = parts.map((part, index) => ({
+    ...part,
+    content: part.of(part.below === undefined ? view : lists[index]),
+  }))
+  return description(name, { ...view, ...Object.fromEntries(belows) }, [
+    { title: '', content: [view], columns },
+    ...shown,
+  ])
+}
+
+async function listBelow(
+  client: Client,
+  route: string,
+  { list, newest }: NonNullable<Part['below']>,
+): Promise<readonly unknown[]> {
+  if (!newest) return client.list(`${route}/${list}`)
+  return (await client.get<{ readonly items: readonly unknown[] }>(`${route}/${list}`, { limit: NEWEST }))
+    .items
+}
+
+export interface Section {
+  readonly title: string
+  /** Rows; without columns anything, shown as YAML. */
+  readonly content: unknown
+  /** The same rows where others may look on. */
+  readonly covered?: unknown
+  readonly columns?: readonly Column<never>[]
+}
+
+/** Sections below one another; a table without rows is left out. */
+export async function description(
+  name: string,
+  data: unknown,
+  sections: readonly Section[],
+): Promise<Printable> {
+  const { stringify } = sections.some(({ columns }) => columns === undefined)
+    ? await import('yaml')
+    : { stringify: String }
+  const textOf = ({ title, columns, ...section }: Section, isWide: boolean, isCovered: boolean): string => {
+    const content = isCovered ? (section.covered ?? section.content) : section.content
+    return columns === undefined
+      ? `${title}\n${stringify(content)}`
+      : titledTable(title, content as readonly never[], columns, isWide)
+  }
+  const text = (isWide: boolean, isCovered: boolean): string =>
+    sections
+      .map(section => textOf(section, isWide, isCovered))
+      .filter(part => part !== '')
+      .join('\n')
+  return { data, names: [name], text }
+}

@@ -1,0 +1,86 @@
+import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorCode, errors } from '../../../actors/vocabulary/errors/index.ts'
+import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
+
+export const PROBLEM_MEDIA_TYPE = 'application/problem+json'
+
+/** An RFC 9457 problem document with our extension members. */
+export interface Problem {
+  readonly type: string
+  readonly title: string
+  readonly status: number
+  readonly detail: string
+  readonly instance: string
+  readonly code: string
+  readonly retryable: boolean
+  readonly traceId: string
+  readonly errors: readonly ErrorDetail[]
+  /** Facts of this occurrence: what moved, which bound. */
+  readonly details?: Readonly<Record<string, unknown>>
+}
+
+/** The stable, relative address of the page that documents an error code. */
+function errorPagePath(code: string): string {
+  return `/docs/reference/errors/${errorPageName(code)}`
+}
+
+/** `KONOR_API_NOT_FOUND` → `konor-api-not-found`: the name of its page. */
+export function errorPageName(code: string): string {
+  return code.toLowerCase().replaceAll('_', '-')
+}
+
+/** The problem document of an operating error, made from the error table alone: no stack, no cause. */
+export function problemOf(error: KonorError, instance: string, traceId: string): Problem {
+  const { status, title, retryable } = error.spec
+  return {
+    type: errorPagePath(error.code),
+    title,
+    status,
+    detail: error.message,
+    instance,
+    code: error.code,
+    retryable,
+    traceId,
+    errors: error.errors,
+    ...(Object.keys(error.details).length > 0 ? { details: error.details } : {}),
+  }
+}
+
+/** What each exit code of the CLI says. */
+export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
+  0: 'ok',
+  1: 'differences found, or a negative result',
+  2: 'usage',
+  3: 'not found',
+  4: 'conflict or stale',
+  5: 'denied',
+  6: 'unreachable',
+  7: 'timed out',
+  8: 'rollout or job failed',
+  9: 'policy check inconclusive: it reached a limit',
+  20: 'internal',
+}
+
+export const ERROR_CODES = (Object.keys(errors) as ErrorCode[]).sort()
+
+/** The page of one error code, as Markdown. */
+export function errorPage(code: ErrorCode): string {
+  const spec: ErrorSpec = errors[code]
+  return `# ${code}
+
+${spec.title}.
+
+${spec.help}
+
+| | |
+|---|---|
+| HTTP status | ${spec.status} |
+| Exit code of \`konor\` | ${spec.exit} (${EXIT_MEANINGS[spec.exit] ?? 'other'}) |
+| Retryable | ${spec.retryable ? 'yes' : 'no'} |
+`
+}
+
+/** What is told to a writer who has waited in vain: nobody knows whether the record is in the journal. */
+export function undecided(why = 'too many journal servers are unreachable'): KonorError {
+  return new KonorError('KONOR_ENGINE_UNDECIDED', `the outcome of the write is unknown: ${why}`)
+}

@@ -1,0 +1,100 @@
+import test from 'ava'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { changedValues } from '../../server/api/routes/admin.ts'
+import { governed, manifests } from './central.test.kit.ts'
+
+async function shop(t: Parameters<typeof governed>[0], rollback: string) {
+  const { first, person } = await governed(t)
+  const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
+  await first('POST', 'apply', manifests('ConfigSet /shop/web { entries: { limit: 1, old: true } }'))
+  await first('PATCH', 'config/shop/web/', { set: { limit: 2 } })
+  await first('PATCH', 'config/shop/web/', { set: { limit: 3, new: 1 }, remove: ['old'] })
+  await first(
+    'POST',
+    'apply',
+    manifests(
+      `Namespace /shop { approvals: 1, rollback: ${rollback}, roles: { editor: [devs], publisher: [leads] } }`,
+    ),
+  )
+  return { first, ana, bo }
+}
+
+test('publishers bring back what was published before, without approvals unless the namespace says no', async t => {
+  const { first, ana, bo } = await shop(t, 'instant')
+  const back = { namespace: '/shop/web' }
+  t.is((await ana('POST', 'admin/rollback', back)).status, 403)
+  t.is((await bo('POST', 'admin/rollback', back)).status, 202)
+  t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 2)
+  t.is((await bo('POST', 'admin/rollback', { ...back, version: 1 })).status, 202)
+  t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 1)
+  t.is((await bo('POST', 'admin/rollback', { ...back, version: 99 })).status, 404)
+  t.is((await bo('PATCH', 'config/shop/web/', { set: { limit: 2 } })).status, 403, 'an edit is no way back')
+  await first('DELETE', 'config/shop/web/')
+  t.is((await bo('POST', 'admin/rollback', back)).status, 202)
+  t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 1, 'also from a deletion')
+
+  const strict = await shop(t, 'approval')
+  t.like(await strict.bo('POST', 'admin/rollback', back), {
+    status: 403,
+    body: { code: 'KONOR_REQUEST_NEEDED' },
+  })
+})
+
+test('the audit of a namespace has values before and after, and who asked from where', async t => {
+  const { first, ana } = await shop(t, 'instant')
+  await ana('PUT', 'config/shop/web/limit', { value: 'not-published' })
+  const { items } = (await ana('GET', 'admin/audit/shop')).body
+  const [refused, namespace, several, one, created] = items
+  t.like(refused, { outcome: 'refused', actor: { type: 'key', id: 'ana', ip: '127.0.0.1' } })
+  t.false(JSON.stringify(items).includes('not-published'))
+  t.like(namespace, { resource: { namespace: '/shop' } })
+  t.like(several, {
+    action: 'config.updated',
+    change: { previousValue: { limit: 2, old: true }, newValue: { limit: 3, new: 1 } },
+  })
+  t.like(one, {
+    raftTerm: 1,
+    action: 'config.updated',
+    resource: { namespace: '/shop/web', key: 'limit' },
+    change: { previousValue: 1, newValue: 2, previousVersion: 1, newVersion: 2 },
+  })
+  t.like(created, { action: 'config.created', change: { previousVersion: 0, newVersion: 1 } })
+  t.true(several.raftIndex > one.raftIndex)
+  t.is((await ana('GET', 'admin/audit/elsewhere')).body['items'].length, 0)
+
+  const status = (await first('GET', 'admin/status')).body
+  t.like(status, { status: 'healthy', leader: { role: 'leading' }, raftTerm: 1, frozen: false })
+})
+
+test('of versions that are not kept any more the audit has no values', async t => {
+  const path = (): never => {
+    throw new KonorError('KONOR_ENGINE_COMPACTED', 'version 1 is not kept any more')
+  }
+  t.deepEqual(await changedValues({ path }, { path: '/app', before: 1, after: 2, digest: 'aa' }), {})
+})
+
+test('a namespace that alone keeps something from others is deleted only when somebody insists', async t => {
+  const { first } = await governed(t)
+  const declared = await first(
+    'POST',
+    'apply',
+    manifests(
+      'ConfigSet /app/one { entries: { a: 1 } }',
+      'ConfigSet /app/team/two { entries: { a: 1 } }',
+      'Namespace /app { approvals: 1 }',
+      'Namespace /app/team { approvals: 1 }',
+    ),
+  )
+  t.is(declared.status, 202)
+  const remove = (name: string) => first('DELETE', `namespaces/${encodeURIComponent(name)}`)
+  t.is((await remove('/app/team')).status, 202, 'the one above holds there, too')
+  const refused = await remove('/app')
+  t.like(refused, { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })
+  t.regex(
+    refused.body.detail,
+    /every API key could read and change the ConfigSets \/app\/one, \/app\/team\/two/,
+  )
+  for (const path of ['app/one', 'app/team/two']) t.is((await first('DELETE', `config/${path}/`)).status, 202)
+  t.is((await remove('/app')).status, 409, 'what they held is in their history')
+  t.is((await first('DELETE', `namespaces/${encodeURIComponent('/app')}?force=true`)).status, 202)
+})

@@ -1,0 +1,210 @@
+import test, { type ExecutionContext } from 'ava'
+import { decodeToken } from '../../../actors/vocabulary/token.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { decodeCentralMessage, encodeAgentMessage } from '../../network/links/link-codec.ts'
+import { createKeyPair } from '../../network/links/secret-stream.ts'
+import type { AgentMessage, CentralMessage } from '../../network/links/protocol.ts'
+import { createTcpTransport } from '../../network/links/tcp-link.ts'
+import { type Ask, governed, manifests } from './central.test.kit.ts'
+
+const WEB = { role: 'web' }
+
+/** The least of an agent: it redeems tokens, says hello, and keeps what it hears. */
+async function machine(t: ExecutionContext, name: string, tokens: readonly string[], hello: object = {}) {
+  const { address, key, cluster } = decodeToken(tokens[0] ?? '')
+  const heard: CentralMessage[] = []
+  const onMessage = (bytes: Uint8Array): void =>
+    void heard.push(decodeCentralMessage(bytes) as CentralMessage)
+  const keyPair = createKeyPair()
+  const dial = { address, keyPair, remotePublicKey: key, timeoutMs: 30_000, handler: () => ({ onMessage }) }
+  const link = await createTcpTransport().dial(dial)
+  t.teardown(() => link.close())
+  const say = (message: AgentMessage): boolean => link.send(encodeAgentMessage(message))
+  const redeem = ({ id, secret }: { id: string; secret: string }) =>
+    say({ t: 'redeem', token: id, secret, name })
+  for (const token of tokens) redeem(decodeToken(token))
+  const facts = { timeline: 0, epoch: 0, labels: {}, platform: {}, version: '0', regroups: true }
+  say({ t: 'hello', protocol: [1, 1], cluster, name, ...facts, ...hello })
+  await pollUntil(`${name} is welcomed`, () => heard.some(one => one.t === 'welcome'))
+  return { heard, link, say, redeem: (token: string) => redeem(decodeToken(token)) }
+}
+
+const tokenOf = async (ask: Ask, body: object): Promise<string> =>
+  (await ask('POST', 'tokens', body)).body.token
+const group = (name: string, set: string, more = ''): string =>
+  `Group ${name} {sets: [${set}], policy: eventual, ${more}}`
+const apply = (ask: Ask, ...lines: readonly string[]) => ask('POST', 'apply', manifests(...lines))
+
+async function members(ask: Ask, name: string): Promise<readonly string[]> {
+  const { items } = (await ask('GET', `groups/${name}/nodes`)).body
+  return items.map((one: { node: string; via: string }) => `${one.node} by ${one.via}`)
+}
+
+test('a selector takes nodes by what tokens bound, says so first, and leaves a token its node', async t => {
+  const { first } = await governed(t)
+  const selecting = (labels: string): string => group('shop', '/shop', `nodes: {${labels}}`)
+  const made = await apply(first, 'ConfigSet /shop {entries: {a: 1}}', selecting('role: web'))
+  t.regex(made.body.warnings[0], /group shop selects role=web, which matches no node/)
+  await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
+
+  const web = await tokenOf(first, { labels: WEB, uses: 2 })
+  const n1 = await machine(t, 'n1', [web], { labels: { role: 'db', zone: 'a' } })
+  await machine(t, 'n2', [web, await tokenOf(first, { group: 'shop' })])
+  const db = await machine(t, 'db', [await tokenOf(first, { labels: { role: 'db' } })])
+  await machine(t, 'claims', [await tokenOf(first, { labels: { rack: '1' } })], { labels: { role: 'db' } })
+  t.deepEqual(await members(first, 'shop'), ['n1 by labels', 'n2 by token'])
+  t.like((await first('GET', 'nodes/n1')).body, { labels: { ...WEB, zone: 'a' }, bound: { labels: WEB } })
+
+  const { nodes } = (await first('POST', 'diff', manifests(selecting('role: db')))).body
+  t.deepEqual(nodes, [{ group: 'shop', joining: ['db'], leaving: ['n1'] }])
+  await first('POST', 'freeze', {})
+  t.regex((await apply(first, selecting('role: db'))).body.detail, /the cluster is frozen/)
+  await first('POST', 'thaw', {})
+  await apply(first, selecting('role: db'))
+  t.deepEqual(await members(first, 'shop'), ['db by labels', 'n2 by token'])
+  await pollUntil('n1 loses it', () => n1.heard.some(one => one.t === 'desire' && one.desire.removed))
+  const told = await pollUntil('db gains it', () => db.heard.find(one => one.t === 'groups'))
+  t.deepEqual(
+    told.bundleKeys?.map(one => one.group),
+    ['shop'],
+  )
+
+  const printed = JSON.stringify((await first('GET', 'groups/shop')).body)
+  t.like((await first('POST', 'diff', printed)).body, { changed: false }, 'what get prints declares the same')
+
+  db.redeem(await tokenOf(first, { labels: { role: 'cache' } }))
+  await pollUntil('a newer token moves db out', async () => (await members(first, 'shop')).length === 1)
+})
+
+/** A group `shop` that runs on `w1`, beside a machine `d1` of another role. */
+async function runningShop(t: ExecutionContext) {
+  const central = await governed(t)
+  const { first } = central
+  const sets = ['/shop', '/open'].map(path => `ConfigSet ${path} {entries: {a: 1}}`)
+  const made = await apply(first, ...sets, group('shop', '/shop', 'nodes: {role: web}'))
+  await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
+  await machine(t, 'w1', [await tokenOf(first, { labels: WEB })])
+  await machine(t, 'd1', [await tokenOf(first, { labels: { role: 'db' } })])
+  return central
+}
+
+test('a selector is refused that would match nobody any more, or hand out a path that was dropped', async t => {
+  const { first } = await runningShop(t)
+  const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
+  t.regex(typo.body.detail, /role=wbe matches no node.*omit spec\.nodes/)
+  const both = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  t.regex(both.body.detail, /still runs \/shop/)
+  await apply(first, group('shop', '/open', 'nodes: {role: web}'))
+  const early = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  t.regex(early.body.detail, /still runs \/shop/, 'w1 has not taken the rollout')
+  t.deepEqual(await members(first, 'shop'), ['w1 by labels'])
+
+  t.regex(
+    (await apply(first, group('shop', '/open'))).body.warnings[0],
+    /1 node will leave group shop immediately/,
+  )
+  t.deepEqual(await members(first, 'shop'), [])
+})
+
+test('a group that is taken from a node gets another key for peers, which only its nodes are told', async t => {
+  const { first } = await runningShop(t)
+  const tokenOfShop = () => tokenOf(first, { group: 'shop' })
+  const before = await tokenOfShop()
+  const [stays, lost] = [
+    await machine(t, 'stays', [before]),
+    await machine(t, 'lost', [await tokenOf(first, { labels: WEB })]),
+  ]
+  await apply(first, group('shop', '/shop', 'nodes: {role: db}'))
+  const told = await pollUntil('it is told', () => stays.heard.find(one => one.t === 'groups'))
+  const key = told.bundleKeys?.[0]?.key
+  t.notDeepEqual(key, decodeToken(before).bundleKey)
+  t.deepEqual(key, decodeToken(await tokenOfShop()).bundleKey)
+  await pollUntil('it is lost', () => lost.heard.some(one => one.t === 'desire' && one.desire.removed))
+  t.false(lost.heard.some(one => one.t === 'groups'))
+})
+
+test('the digest of a plan, and so an approval, holds for one change of a selector', async t => {
+  const { first } = await runningShop(t)
+  const [same, moved, none] = ['nodes: {role: web}', 'nodes: {role: db}', ''].map(more =>
+    manifests(group('shop', '/shop', more)),
+  )
+  const planOf = async (text?: string): Promise<string> => (await first('POST', 'plan', text)).body.digest
+  const [ofSame, ofMoved] = [await planOf(same), await planOf(moved)]
+  const codeOf = async (plan: string, text?: string) =>
+    (await first('POST', `apply?plan=${plan}`, text)).body.code
+  t.is(await codeOf(ofSame, moved), 'KONOR_ENGINE_PLAN_MOVED')
+  t.is(await codeOf(ofMoved, none), 'KONOR_ENGINE_PLAN_MOVED')
+  t.is(await codeOf(ofMoved, moved), undefined)
+  t.is(await codeOf(ofSame, same), 'KONOR_ENGINE_PLAN_MOVED', 'by now that would move nodes back')
+  t.deepEqual(await members(first, 'shop'), ['d1 by labels'])
+})
+
+test('a node that is away, draining or of an older agent is selected as what it is', async t => {
+  const { first } = await governed(t)
+  const web = await tokenOf(first, { labels: WEB, uses: 3 })
+  const [away, old] = [await machine(t, 'away', [web]), await machine(t, 'old', [web], { regroups: false })]
+  await machine(t, 'drained', [web])
+  away.say({ t: 'leave' })
+  await pollUntil('it has left', async () => (await first('GET', 'nodes/away')).body.liveness === 'left')
+  await first('POST', 'nodes/drained/drain', {})
+  await apply(first, 'ConfigSet /shop {entries: {a: 1}}', group('shop', '/shop', 'nodes: {role: web}'))
+  await old.link.closed
+  t.false(
+    old.heard.some(one => one.t === 'groups' || one.t === 'desire'),
+    'its next welcome names the group',
+  )
+  const { items } = (await first('GET', 'groups/shop/nodes')).body
+  t.like(items[1], { node: 'drained', draining: true })
+  await pollUntil(
+    'the group does without the one that left',
+    async () => (await first('GET', 'groups/shop/nodes')).body.items[0].absent === true,
+  )
+})
+
+test('a team neither configures the machines of another team nor gets its values by labels', async t => {
+  const { first, person } = await governed(t)
+  await apply(
+    first,
+    'Namespace /a {approvals: 0, roles: {admin: [a], publisher: [tenants]}}',
+    'Namespace /b {approvals: 0, roles: {admin: [b]}}',
+    'Namespace /c {approvals: 0, roles: {admin: [tenants]}}',
+    ...['a', 'b', 'c'].map(team => `ConfigSet /${team}/app {entries: {a: 1}}`),
+  )
+  const [ana, bo, cy] = [await person('ana', 'a'), await person('bo', 'b'), await person('cy', 'tenants')]
+  const on = (team: string, of: string): string =>
+    group(team, `/${team}/app`, `nodes: {role: web}, nodesOf: ${of}`)
+  t.is((await apply(bo, on('b', '/b'))).status, 202)
+  t.is((await apply(cy, on('c', '/a'))).status, 202, 'a publisher there puts a group on its machines')
+  const made = (await ana('POST', 'tokens', { labels: WEB, namespace: '/a' })).body
+  const a1 = await machine(t, 'a1', [made.token])
+  t.deepEqual([await members(first, 'b'), await members(first, 'c')], [[], ['a1 by labels']])
+
+  const refused = [
+    await ana('POST', 'tokens', { labels: WEB }),
+    await ana('POST', 'tokens', { labels: WEB, namespace: '/b' }),
+    await ana('POST', 'tokens', { labels: WEB, namespace: '/a', group: 'b' }),
+    await cy('POST', 'tokens', { labels: WEB, namespace: '/a' }),
+    await apply(bo, on('b', '/a')),
+    await apply(bo, group('b', '/b/app', 'nodes: {role: web}')),
+    await apply(ana, on('b', '/a')),
+    await apply(ana, group('mine', '/b/app', 'nodes: {role: web}, nodesOf: /a')),
+    await apply(ana, group('b', '/b/app')),
+    await bo('DELETE', `tokens/${made.id}`),
+    await cy('DELETE', 'nodes/a1'),
+    await ana('POST', 'centrals/announce', { addresses: ['127.0.0.1:1'] }),
+  ]
+  t.deepEqual(
+    refused.map(({ status }) => status),
+    refused.map(() => 403),
+  )
+  t.regex(refused[0]?.body.detail, /For your own nodes, use --namespace \/a/)
+  t.is((await ana('POST', 'tokens', { labels: WEB, namespace: '/a/typo' })).status, 404)
+  t.regex((await apply(bo, on('b', '/b/later'))).body.detail, /\/b\/later, which is not a Namespace/)
+  await apply(first, 'Namespace /b/fleet {}', on('b', '/b/fleet'))
+  t.regex((await bo('DELETE', 'namespaces/b/fleet')).body.detail, /used by the group b/)
+
+  a1.redeem(await tokenOf(bo, { labels: WEB, namespace: '/b' }))
+  const answer = await pollUntil('it is refused', () => a1.heard.find(one => one.t === 'refused'))
+  t.regex(answer.message, /a1 belongs to \/a/)
+  t.true((await ana('DELETE', 'nodes/a1')).status < 300)
+})

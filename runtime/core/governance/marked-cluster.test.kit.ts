@@ -1,0 +1,146 @@
+// A central with two teams. Everything that the bank writes contains a marker.
+
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import { startAgent } from '../../../agent/agent.ts'
+import { connect } from '../../../agent/sdk/index.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { createTcpTransport } from '../../network/links/tcp-link.ts'
+import { noFaults } from '../../lib/ports/fault-points.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { type Ask, governed, manifests } from './central.test.kit.ts'
+
+/** Begins every text that only the bank may read. */
+export const PRIVATE = 'zqprivate'
+/** Begins every name of the bank that other callers may see unless access is strict. */
+export const NAMED = 'zqnamed'
+
+export const BANK = {
+  namespace: `/${NAMED}-bank`,
+  set: `/${NAMED}-bank/app`,
+  schema: `/${NAMED}-bank/${PRIVATE}-schema`,
+  rule: `/${NAMED}-bank/${PRIVATE}-rule`,
+  deployment: `/${NAMED}-bank/${PRIVATE}-db`,
+  key: `${PRIVATE}-key`,
+  group: `${NAMED}-group`,
+  node: `${NAMED}-node`,
+  team: `${NAMED}-team`,
+  apiKey: `${NAMED}-admin`,
+  app: `${PRIVATE}-app`,
+  offer: `${PRIVATE}-offer`,
+  policy: `${NAMED}-policy`,
+  check: `${NAMED}-check`,
+  source: `${NAMED}-source`,
+} as const
+
+const WAIT = { prefer: 'wait=60' }
+const because = (what: string) => ({ ...WAIT, 'konor-message': `${PRIVATE}-message-of-${what}` })
+
+export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
+  const central = await governed(t, { access: { strict: isStrict, operators: null } })
+  const must =
+    (ask: Ask): Ask =>
+    async (...asked) => {
+      const answer = await ask(...asked)
+      if (answer.status >= 300) throw new Error(`${asked[0]} ${asked[1]}: ${JSON.stringify(answer.body)}`)
+      return answer
+    }
+  const root = must(central.first)
+  const createKey = async (name: string, ...teams: string[]): Promise<string> =>
+    String((await root('POST', 'keys', { name, teams })).body.key)
+  const keys = {
+    bank: await createKey(BANK.apiKey, BANK.team),
+    shop: await createKey('shop-admin', 'shop'),
+    nobody: await createKey('nobody'),
+  }
+  await root('POST', 'apply', declarations(tempDir(t)), WAIT)
+  const bank = must(central.withKey(keys.bank))
+
+  const binds = { group: BANK.group, labels: { role: NAMED }, namespace: BANK.namespace }
+  const token = (await bank('POST', 'tokens', binds, because('token'))).body
+  await startRejectingProcess(t, token.token)
+  const set = (value: unknown, what: string) =>
+    central.withKey(keys.bank)('PUT', `config${BANK.set}/limit`, { value }, because(what))
+  await set(2, 'change')
+  const rejected = (await set(`${PRIVATE}-quoted`, 'rejected-change')).body
+  await pollUntil('an alert quotes the rejection', async () =>
+    JSON.stringify((await bank('GET', 'alerts')).body).includes(`${PRIVATE}-rejection`),
+  )
+  const draft = {
+    title: `${PRIVATE}-title`,
+    changes: [{ path: BANK.set, set: { next: `${PRIVATE}-draft` } }],
+  }
+  const request = (await bank('POST', 'requests', draft, because('request'))).body
+  const order = { path: BANK.deployment, uses: BANK.offer, with: { note: `${PRIVATE}-order` } }
+  const ordered = (await bank('POST', 'deploy', order, { 'konor-message': `${PRIVATE}-why` })).body
+  await bank('POST', `nodes/${BANK.node}/drain`, undefined, because('drain'))
+  const ids = {
+    jobs: [String(rejected.id), String(ordered.id)],
+    request: String(request.id),
+    token: String(token.id),
+  }
+  return { ...central, root, bank, keys, ids }
+}
+
+function declarations(sourceDirectory: string): string {
+  const { namespace, team } = BANK
+  const owned = (line: string): string =>
+    manifests(line).replace(/^(metadata: .*)\}$/m, `$1,"namespace":"${namespace}"}`)
+  const form = '{ properties: { note: { type: string } } }'
+  return [
+    manifests(
+      'Namespace /shop { approvals: 0, roles: { admin: [shop] } }',
+      'ConfigSet /shop/app { entries: { limit: 1 } }',
+      'Group shop { sets: [/shop/app], policy: eventual }',
+      `Namespace ${namespace} { approvals: 0, roles: { admin: [${team}] }, quota: { deployments: 5 } }`,
+      `Team ${team} { members: [${BANK.apiKey}] }`,
+      `ConfigSet ${BANK.set} { entries: { limit: 1, ${BANK.key}: ${PRIVATE}-value } }`,
+      `Schema ${BANK.schema} { schema: { description: ${PRIVATE}-description } }`,
+      `Rule ${BANK.rule} { expression: 'true', message: ${PRIVATE}-rule-message }`,
+      `Group ${BANK.group} { sets: [${BANK.set}], policy: strong }`,
+    ),
+    owned(`Offer ${BANK.offer} { for: [${team}], form: ${form}, engines: [{ script: /${PRIVATE} }] }`),
+    owned(
+      `Policy ${BANK.policy} { uses: gradual, with: { waves: [{ where: { zone: ${PRIVATE} } }, 100%] } }`,
+    ),
+    owned(`Check ${BANK.check} { all: [{ metric: ${PRIVATE}, max: 1 }] }`),
+    owned(`Source ${BANK.source} { url: ${join(sourceDirectory, `${PRIVATE}.git`)}, target: true }`),
+  ].join('---\n')
+}
+
+/** A node of the bank with an application, and a process that quotes the value that it rejects. */
+async function startRejectingProcess(t: ExecutionContext, token: string): Promise<void> {
+  const directory = tempDir(t)
+  const commit = 'a'.repeat(40)
+  const app = { name: BANK.app, state: 'healthy', wanted: commit, applied: commit, services: [] } as const
+  const agent = await startAgent({
+    dataDir: directory,
+    tokens: [token],
+    name: BANK.node,
+    socketPath: join(directory, 'konor.sock'),
+    gossip: '127.0.0.1:0',
+    transport: createTcpTransport(),
+    version: '0.0.0-test',
+    apps: {
+      list: () => [{ ...app, reason: PRIVATE }],
+      onChanged: () => undefined,
+      steer: async () => undefined,
+    },
+    clock: nodeClock,
+    random: nodeRandom,
+    logger: silentLogger,
+    faults: noFaults,
+  })
+  t.teardown(() => agent.stop())
+  const options = { group: BANK.group, process: 'app', socket: agent.socketPath, require: true }
+  const client = await pollUntil('the agent serves the group', () => connect(options))
+  t.teardown(() => client.close())
+  client.onPrepare(({ next: { values } }) =>
+    typeof values['limit'] === 'number'
+      ? undefined
+      : { reject: `${PRIVATE}-rejection: ${String(values['limit'])}` },
+  )
+}

@@ -1,0 +1,292 @@
+import test from 'ava'
+import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
+import { SESSION_MS } from '../../server/api/sessions/sessions.ts'
+import { OidcProvider } from '../identity/oidc-provider.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { governed, manifests } from './central.test.kit.ts'
+
+const TEAMS = manifests(
+  'Team devs { claims: [{ groups: developers }] }',
+  'Team leads { claims: [{ realm_access.roles: lead, groups: developers }, { email: cy@example.com }] }',
+)
+const ANA = { sub: '1', email: 'ana@example.com', groups: ['developers'] }
+const BO = { ...ANA, sub: '2', email: 'bo@example.com', realm_access: { roles: ['lead'] } }
+
+async function withProvider(t: Parameters<typeof governed>[0]) {
+  const at = await TestOidcProvider.start(t)
+  const identity = new OidcProvider(
+    {
+      ...CLIENT,
+      issuer: new URL(at.issuer),
+      audiences: [CLIENT.clientId],
+      nameClaim: 'email',
+      scopes: ['openid', 'email'],
+    },
+    nodeClock,
+  )
+  const central = await governed(t, { identity })
+  const { first, withKey } = central
+  await first('POST', 'apply', TEAMS)
+  const as = async (claims: object, aheadMs = 0) =>
+    withKey(await at.token({ ...claims }, nodeClock.wallMs() + aheadMs))
+  return { ...central, at, as, ...browserOf(central.url) }
+}
+
+/** What the page in a browser does. */
+function browserOf(url: string) {
+  const post = (path: string, body: object, cookie = '') =>
+    fetch(`${url}/api/v1/${path}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', cookie },
+      body: JSON.stringify(body),
+    })
+  const cookieOf = (answer: Response) => answer.headers.get('set-cookie')?.split(';', 1)[0] ?? ''
+  /** To the provider and back. */
+  const go = async () => {
+    const begun = await post('sign-in', { returnTo: `${url}/sign-in` })
+    const { url: there } = (await begun.json()) as { url: string }
+    const back = await fetch(there, { redirect: 'manual' })
+    const returned = new URL(back.headers.get('location') ?? '').search.slice(1)
+    return { returned, cookie: cookieOf(begun) }
+  }
+  return { post, cookieOf, go }
+}
+
+test('people have the teams that their tokens fit, and nobody else gets in', async t => {
+  const { first, as } = await withProvider(t)
+  const [ana, bo] = [await as(ANA), await as(BO)]
+  t.like((await ana('GET', 'whoami')).body, { name: 'ana@example.com', kind: 'person', teams: ['devs'] })
+  t.like((await bo('GET', 'whoami')).body, { teams: ['devs', 'leads'] })
+  const namesake = await as({ ...ANA, sub: '7', email: 'admin' })
+  t.is((await namesake('POST', 'keys/rotation')).status, 403, 'the first key of the cluster is another admin')
+  const stranger = await as({ ...ANA, sub: '8', email: 'eve@example.com', groups: ['sales'] })
+  t.like(await stranger('GET', 'whoami'), { status: 403, body: { code: 'KONOR_API_NO_TEAM' } })
+  t.is((await (await as({ ...ANA, aud: 'another' }))('GET', 'whoami')).status, 401)
+
+  await first('POST', 'apply', manifests('Namespace /app { approvals: 0, roles: { editor: [devs] } }'))
+  t.is((await ana('PATCH', 'config/app/', { set: { limit: 1 } })).status, 202)
+  // The provider says something else of her now; what the older token says does not count any more.
+  const moved = await as({ ...ANA, groups: ['sales'] }, 1_000)
+  t.is((await moved('GET', 'whoami')).status, 403)
+  t.is((await ana('PATCH', 'config/app/', { set: { limit: 2 } })).status, 403)
+  const bare = { sub: '5', email: 'di@example.com' }
+  const statusOf = async (claims: object, aheadMs = 0) =>
+    (await (await as(claims, aheadMs))('GET', 'whoami')).status
+  t.is(await statusOf({ ...ANA, ...bare }), 200)
+  t.is(await statusOf(bare, SESSION_MS - 60_000), 200, 'it says nothing of her groups')
+  t.is(await statusOf(bare, SESSION_MS + 60_000), 403, 'and that does not hold for ever')
+  await first('POST', 'apply', manifests('Team devs { claims: [{ groups: engineers }] }'))
+  t.like((await bo('GET', 'whoami')).body, { teams: ['leads'] })
+})
+
+test('somebody who signs in again keeps for a session from there what only a browser is told', async t => {
+  const { first, control } = await withProvider(t)
+  await first('GET', 'whoami')
+  const whole = { name: 'di@example.com', claims: { groups: ['developers'] }, isComplete: true as const }
+  const hourMs = 60 * 60 * 1_000
+  for (const issuedAtMs of [0, 24 * hourMs]) await control.meet({ ...whole, issuedAtMs })
+  const bare = { name: whole.name, claims: {} }
+  t.truthy(await control.meet({ ...bare, issuedAtMs: 25 * hourMs }))
+  t.is(await control.meet({ ...bare, issuedAtMs: 24 * hourMs + SESSION_MS }), undefined)
+})
+
+test('somebody with two keys and a token is one person: they neither approve their own, nor twice', async t => {
+  const { first, withKey, as } = await withProvider(t)
+  const keyOf = async (name: string, person: string) =>
+    withKey((await first('POST', 'keys', { name, person, teams: ['leads'] })).body['key'])
+  await first(
+    'POST',
+    'apply',
+    manifests(
+      'ConfigSet /app { entries: { limit: 1 } }',
+      'Namespace /app { approvals: 2, roles: { publisher: [leads] } }',
+    ),
+  )
+  const [bo, boAtWork] = [await as(BO), await keyOf('bo-laptop', 'bo@example.com')]
+  const [cy, cyToo] = [await keyOf('cy-1', 'cy@example.com'), await keyOf('cy-2', 'cy@example.com')]
+  const { id } = (
+    await bo('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
+  ).body
+  t.like(await boAtWork('POST', `requests/${id}/approve`), {
+    status: 403,
+    body: { code: 'KONOR_REQUEST_OWN' },
+  })
+  await cy('POST', `requests/${id}/approve`)
+  const again = await cyToo('POST', `requests/${id}/approve`)
+  t.like(again.body, { state: 'pending-review' })
+  t.deepEqual(
+    again.body['approvals'].map(({ by }: { by: string }) => by),
+    ['key/cy-2'],
+  )
+  const di = await as({ ...BO, sub: '4', email: 'di@example.com' })
+  t.like((await di('POST', `requests/${id}/approve`)).body, { state: 'approved' })
+  // Nobody is a lead by claims now: what somebody approved who is away counts no more.
+  await first('POST', 'apply', manifests('Team leads { members: [cy-1] }'))
+  t.regex((await cy('POST', `requests/${id}/publish`)).body.detail, /1 of 2 approvals/)
+})
+
+test('a name passes to somebody else, and a person to another name: neither takes the other along', async t => {
+  const { first, as, withKey } = await withProvider(t)
+  await first(
+    'POST',
+    'apply',
+    manifests(
+      'ConfigSet /app { entries: { limit: 1 } }',
+      'Namespace /app { approvals: 1, roles: { publisher: [leads] } }',
+    ),
+  )
+  const change = { changes: [{ path: '/app', set: { limit: 2 } }], submit: true }
+  const bo = await as(BO)
+  const { id } = (await bo('POST', 'requests', change)).body
+  const { key } = (await first('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
+
+  const renamed = await as({ ...BO, email: 'bo.new@example.com' }, 1_000)
+  t.like((await renamed('GET', 'whoami')).body, { name: 'bo.new@example.com', teams: ['devs', 'leads'] })
+  for (const own of [renamed, bo, withKey(key)])
+    t.like((await own('POST', `requests/${id}/approve`)).body, { code: 'KONOR_REQUEST_OWN' })
+
+  const heir = await as({ ...BO, sub: '12' }, 2_000)
+  t.like((await heir('GET', 'whoami')).body, { name: 'bo@example.com~2', teams: ['devs', 'leads'] })
+  t.like((await heir('POST', `requests/${id}/approve`)).body, { state: 'approved' })
+  const { items } = (await first('GET', 'audit?action=request.approve')).body
+  t.is(items[0].actor, 'person/bo@example.com~2')
+})
+
+test('somebody who is locked out is out everywhere at once, and comes in again when an admin says so', async t => {
+  const { first, as, withKey, url, at, post, cookieOf, go } = await withProvider(t)
+  const governed = 'Namespace /app { approvals: 1, roles: { publisher: [leads] } }'
+  await first('POST', 'apply', manifests('ConfigSet /app { entries: { limit: 1 } }', governed))
+  const { id } = (
+    await first('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
+  ).body
+  const bo = await as(BO)
+  t.like((await bo('POST', `requests/${id}/approve`)).body, { state: 'approved' })
+  const { key } = (await first('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
+  at.as = BO
+  const signIn = async () => {
+    const { returned, cookie } = await go()
+    return post('session', { returned }, cookie)
+  }
+  // By the provider, and by the link of `konor ui`; a further link waits to be opened.
+  const links = await Promise.all([1, 2].map(async () => (await withKey(key)('POST', 'session/codes')).body))
+  const browsers = [await signIn(), await post('session', { code: links[0].code })].map(cookieOf)
+  const look = async (cookie: string) => (await fetch(`${url}/api/v1/whoami`, { headers: { cookie } })).status
+  t.deepEqual(await Promise.all(browsers.map(look)), [200, 200])
+  const streams = await Promise.all(
+    browsers.map(cookie => fetch(`${url}/api/v1/events`, { headers: { cookie } })),
+  )
+
+  const person = encodeURIComponent(`person/${BO.email}`)
+  t.is((await first('DELETE', `keys/${person}`)).status, 204)
+  await t.notThrowsAsync(Promise.all(streams.map(stream => stream.text())), 'what was open ends')
+  const isOut = async () => {
+    t.deepEqual(await Promise.all(browsers.map(look)), [401, 401])
+    t.is((await post('session', { code: links[1].code })).status, 401)
+  }
+  await isOut()
+  t.like(await bo('GET', 'whoami'), { status: 403, body: { code: 'KONOR_API_LOCKED_OUT' } })
+  t.is((await (await as({ ...BO, email: 'other@example.com' }, 1_000))('GET', 'whoami')).status, 403)
+  t.is((await withKey(key)('GET', 'whoami')).status, 401)
+  t.is((await signIn()).status, 403)
+  t.regex((await first('POST', `requests/${id}/publish`)).body.detail, /0 of 1 approvals/)
+  const { items } = (await first('GET', 'keys')).body
+  t.like(items.at(-1), { id: `person/${BO.email}`, state: 'revoked', by: 'key/admin' })
+
+  t.is((await first('POST', `keys/${person}/allow`)).status, 204)
+  t.is((await bo('GET', 'whoami')).status, 200)
+  t.is((await withKey(key)('GET', 'whoami')).status, 200)
+  await isOut()
+  t.is((await signIn()).status, 200)
+  const audit = (await first('GET', `audit?resource=${person}`)).body.items
+  t.deepEqual(
+    audit
+      .map(({ action }: { action: string }) => action)
+      .filter((action: string) => action !== 'person.meet'),
+    ['person.allow', 'person.revoke'],
+  )
+})
+
+test('somebody of an earlier release, of whom the state has the name alone, keeps what they had', async t => {
+  const { first, control, as } = await withProvider(t)
+  await first('GET', 'whoami')
+  const issuedAtMs = nodeClock.wallMs() - 60_000
+  await control.meet({ name: ANA.email, claims: ANA, issuedAtMs })
+  const ana = await as({ sub: ANA.sub, email: ANA.email })
+  t.like((await ana('GET', 'whoami')).body, { name: ANA.email, teams: ['devs'] })
+  const heir = await as({ ...ANA, sub: '13' }, 1_000)
+  t.like((await heir('GET', 'whoami')).body, { name: `${ANA.email}~2` })
+})
+
+test('more groups than a token holds are not no groups: teams stay for a week, and then it is said why', async t => {
+  const { first, control, as } = await withProvider(t)
+  await first('GET', 'whoami')
+  const dayMs = 24 * 60 * 60 * 1_000
+  const di = { name: 'di@example.com', subject: 'a.di', isComplete: true } as const
+  await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 0 })
+  const untold = { ...di, claims: {}, untold: ['groups'] }
+  for (const day of [1, 3, 6]) t.truthy(await control.meet({ ...untold, issuedAtMs: day * dayMs }), `${day}`)
+  t.regex(
+    control.principalOf({ person: di.name })?.warning ?? '',
+    /date from 1970-01-01 and expire on 1970-01-08/,
+  )
+  const bare = { name: di.name, subject: di.subject, claims: {} }
+  t.truthy(await control.meet({ ...bare, issuedAtMs: 6.2 * dayMs }), 'a program with a token that says less')
+  t.is(await control.meet({ ...untold, issuedAtMs: 7 * dayMs }), undefined)
+  t.truthy(await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 8 * dayMs }))
+  t.is(
+    await control.meet({ ...di, claims: {}, issuedAtMs: 8.1 * dayMs }),
+    undefined,
+    'told that there are none',
+  )
+
+  const elsewhere = {
+    _claim_names: { groups: 'src1' },
+    _claim_sources: { src1: { endpoint: 'https://graph' } },
+  }
+  const cy = await as({ sub: '20', email: 'ed@example.com', ...elsewhere })
+  const refused = await cy('GET', 'whoami')
+  t.is(refused.status, 403)
+  t.regex(
+    refused.body.detail,
+    /omitted groups from the token.* assigned to the application, or use app roles/,
+  )
+})
+
+test('a browser signs in at the provider, comes back with proof, and is signed in here', async t => {
+  const { url, at, as, post, cookieOf, go } = await withProvider(t)
+  t.like(await (await fetch(`${url}/api/v1/sign-in`)).json(), { provider: { name: new URL(at.issuer).host } })
+  at.as = BO
+  // As far as the same token may be ahead as a bearer.
+  at.aheadMs = 55_000
+  const { returned, cookie } = await go()
+  t.is((await post('session', { returned })).status, 401, 'another browser')
+  t.is((await post('session', { returned }, (await go()).cookie)).status, 401, 'another sign-in')
+  const signedIn = await post('session', { returned }, cookie)
+  t.like(await signedIn.json(), { name: 'bo@example.com', role: 'admin' })
+  const who = await fetch(`${url}/api/v1/whoami`, { headers: { cookie: cookieOf(signedIn) } })
+  t.like(await who.json(), { teams: ['devs', 'leads'] })
+  t.is((await post('session', { returned }, cookie)).status, 401, 'a second time')
+
+  // The provider tells groups to browsers alone: another token says nothing of them.
+  const bare = { sub: '2', email: 'bo@example.com' }
+  t.is((await (await as(bare, 1_000))('GET', 'whoami')).status, 200)
+  at.as = bare
+  const moved = await go()
+  t.is(
+    (await post('session', { returned: moved.returned }, moved.cookie)).status,
+    403,
+    'it has been asked for all',
+  )
+
+  at.as = undefined
+  const refused = await go()
+  t.regex(
+    await (await post('session', { returned: refused.returned }, refused.cookie)).text(),
+    /access_denied/,
+  )
+  at.as = { sub: '9', email: 'eve@example.com' }
+  const stranger = await go()
+  t.is((await post('session', { returned: stranger.returned }, stranger.cookie)).status, 403)
+  for (const returnTo of ['https://konor.example/', 'javascript:alert(1)', '/sign-in'])
+    t.is((await post('sign-in', { returnTo })).status, 400)
+})

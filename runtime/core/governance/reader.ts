@@ -1,0 +1,330 @@
+import type { JobContext } from '../../../actors/job/context.ts'
+import type { OfferSpec } from '../../../actors/stack/offer.ts'
+import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER, groupAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import { contextAt, contextOf } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
+import type { Wording } from '../../../actors/request/chart.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
+import { groupPaths, isStrict, ownerOf } from './access.ts'
+import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
+import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
+import {
+  GROUP_KINDS,
+  jobSubjects,
+  OWNABLE_KINDS,
+  type ResourcePaths,
+  resourcePaths,
+} from './resource-paths.ts'
+import type { Reader, Role, RoleAt, Sight } from './vocabulary.ts'
+
+export const SEES_ALL: Reader = {
+  seesAll: true,
+  isStrict: false,
+  may: () => true,
+  sightOf: () => 'all',
+  seesOffer: () => true,
+  seesJob: () => true,
+  sees: () => true,
+  reads: () => true,
+  isClusterWide: () => false,
+  isSelf: () => false,
+  isKept: () => false,
+  asOf: () => SEES_ALL,
+}
+/** Kinds whose addresses end with a path. */
+const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack', 'turn'])
+/** Addresses that belong to an offer, with its name. */
+const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
+
+/** Fields that name who did something. A resource is not hidden because of its author. */
+const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by'])
+const IDENTITY_KINDS: ReadonlySet<string> = new Set(['key', 'person', 'team'])
+
+/**
+ * Decides what a caller may see. Lists, counts, events and refusals all ask a reader.
+ *
+ * @param past the state that is read, when that is not the present. Roles always come from `view`.
+ */
+export function readerOf(view: StateView, principal: string, past?: StateView): Reader {
+  // Every key may change every offer then, so `for` only chooses what its lists show.
+  if (namespacePaths(view).length === 0 && !isStrict(view))
+    return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
+  const person = personOf(view, principal)
+  return person.isOperator ? SEES_ALL : new RoleReader({ view, person, past })
+}
+
+interface ReaderOptions {
+  readonly view: StateView
+  readonly person: Person
+  readonly past: StateView | undefined
+  /** Set by `asOf`, which also passes on `seesAll` because that is costly to compute. */
+  readonly moment?: { readonly seq: number; readonly seesAll: boolean }
+}
+
+/** The reader of a caller who is no operator. Members are arrow functions because callers pass them as filters. */
+class RoleReader implements Reader {
+  readonly seesAll: boolean
+  readonly isStrict: boolean
+  readonly #view: StateView
+  readonly #past: StateView | undefined
+  readonly #person: Person
+  readonly #seq: number | undefined
+
+  constructor({ view, person, past, moment }: ReaderOptions) {
+    this.#seq = moment?.seq
+    this.#view = view
+    this.#past = past
+    this.#person = person
+    this.isStrict = isStrict(view)
+    this.seesAll =
+      moment?.seesAll ??
+      (!this.isStrict &&
+        namespacePaths(view).every(this.#isViewer) &&
+        view.list('offer').every(record => this.#isOffered(contextOf(record).name)))
+  }
+
+  readonly asOf = (moment: number | Address<'job'>): RoleReader => {
+    const [view, past, person] = [this.#view, this.#past, this.#person]
+    const seq = typeof moment === 'number' ? moment : (contextAt(past ?? view, moment)?.createdSeq ?? 0)
+    return new RoleReader({ view, person, past, moment: { seq, seesAll: this.seesAll } })
+  }
+
+  readonly may = (role: Role, path: string): boolean => {
+    const namespaces = namespacesOf(this.#view, path)
+    return namespaces.length === 0 || isAtLeast(roleIn(namespaces, this.#person), role)
+  }
+
+  readonly #isViewer = (path: string): boolean => this.may('viewer', path)
+
+  readonly sightOf = (path: string): Sight =>
+    this.#isViewer(path) ? 'all' : isSharedWith(this.#view, this.#person, path) ? 'shared' : 'none'
+
+  readonly seesOffer = (name: string): boolean => {
+    const offer = offerAt(this.#view, name)
+    // The state no longer records whom a deleted offer was for.
+    return offer === undefined || (!offer.head.deleted && this.#isOffered(name))
+  }
+
+  #isOffered(name: string): boolean {
+    const owner = ownerOf(this.#view, addressNamed('offer', name))
+    return (
+      isFor(this.#person, offerAt(this.#view, name)?.spec ?? {}) ||
+      (owner !== undefined && this.#isViewer(owner))
+    )
+  }
+
+  readonly isSelf = (principal: string): boolean =>
+    isPerson(principal) && personOf(this.#view, principal).identity === this.#person.identity
+
+  readonly seesJob = (job: JobContext): boolean => {
+    const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
+    if (subjects.some(this.asOf(job.createdSeq).sees)) return true
+    return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
+  }
+
+  readonly sees = (text: string): boolean => {
+    const address = text as Address
+    const kind = kindOf(address)
+    if (hasKind(address, 'alert')) return this.#seesAlert(address)
+    if (kind === 'lock') return this.sees(restOf(address))
+    const access = this.#accessAsWhole(address)
+    if (access !== undefined) return access
+    if (kind === 'job') {
+      const job = contextAt(this.#past ?? this.#view, address as Address<'job'>)
+      return job === undefined ? !this.isStrict : this.seesJob(job)
+    }
+    if (kind === 'token') return this.reads(address)
+    const scopes = this.#scopesOf(address)
+    if (OWNABLE_KINDS.has(kind) && scopes.length > 0) return this.reads(address)
+    if (kind === 'source') return this.seesAll
+    if (!this.isStrict || kind === 'cluster') return true
+    if (kind === 'policy')
+      return builtInPolicies.has(restOf(address)) && this.#view.get(address) === undefined
+    if (kind === 'team') return this.#person.teams.has(restOf(address))
+    if (IDENTITY_KINDS.has(kind)) return this.isSelf(address)
+    return scopes.length > 0 && scopes.every(({ listedBy }) => listedBy.some(this.#isViewer))
+  }
+
+  /** An alert quotes its subject. Alerts about a node hold only measurements. */
+  #seesAlert(address: Address<'alert'>): boolean {
+    const subject = subjectOfAlert(address)
+    const isPlain = this.isClusterWide(subject) || subject.startsWith('node/')
+    const seq = this.#seq ?? contextAt(this.#view, address)?.raisedSeq ?? 0
+    if (!isPlain) return this.asOf(seq).reads(subject)
+    return this.sees(subject) && !(this.isStrict && subject === CLUSTER)
+  }
+
+  readonly reads = (text: string): boolean => {
+    const address = text as Address
+    if (hasKind(address, 'alert')) return this.sees(address)
+    const access = this.#accessAsWhole(address)
+    if (access !== undefined || this.seesAll) return access ?? true
+    if (hasKind(address, 'job')) return this.#readsJob(contextAt(this.#past ?? this.#view, address))
+    if (hasKind(address, 'token') && this.isSelf(contextAt(this.#view, address)?.by ?? '')) return true
+    const scopes = this.#scopesOf(address)
+    return scopes.length > 0 && scopes.every(({ readBy }) => readBy.every(this.#isViewer))
+  }
+
+  #readsJob(job: JobContext | undefined): boolean {
+    if (job === undefined) return false
+    const subjects = jobSubjects(job).filter(address => !this.isClusterWide(address))
+    return this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.asOf(job.createdSeq).reads))
+  }
+
+  /** Requests, offers and resources at a path are visible in full or not at all. Undefined for other kinds. */
+  #accessAsWhole(address: Address): boolean | undefined {
+    if (hasKind(address, 'proposal')) return maySeeRequest(this.#view, address, this.#person, this.may)
+    const offer = OF_OFFER.exec(address)?.[1]
+    if (offer !== undefined) return this.seesOffer(offer)
+    const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : address
+    return isPath(path) ? this.#isViewer(path) : undefined
+  }
+
+  /** A read of the past needs access to the resource as it was and as it is. */
+  #scopesOf(address: Address): readonly ResourcePaths[] {
+    return [this.#view, this.#past].flatMap(view => (view && resourcePaths(view, address, this.#seq)) ?? [])
+  }
+
+  readonly isClusterWide = (text: string): boolean => {
+    const address = text as Address
+    const kind = kindOf(address)
+    if (OWNABLE_KINDS.has(kind)) return this.#scopesOf(address).length === 0
+    if (kind === 'alert') return this.isClusterWide(subjectOfAlert(address))
+    const isScoped = GROUP_KINDS.has(kind) || ['job', 'node', 'token'].includes(kind)
+    return !isScoped && this.#accessAsWhole(address) === undefined
+  }
+
+  readonly isKept = (data: CborValue | undefined): boolean => {
+    if (typeof data === 'string') return this.#namesHidden(data as Address)
+    if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
+    return Object.entries(data).some(
+      ([key, value]) => this.isKept(key) || (!AUTHOR_FIELDS.has(key) && this.isKept(value as CborValue)),
+    )
+  }
+
+  /** Arbitrary text can look like an address, so a resource that does not exist hides nothing. */
+  #namesHidden(text: Address): boolean {
+    if (!text.includes('/')) return false
+    const access = this.#accessAsWhole(text)
+    if (access !== undefined) return !access
+    return !IDENTITY_KINDS.has(kindOf(text)) && this.#view.get(text) !== undefined && !this.sees(text)
+  }
+}
+
+/** `alert/flapping/node/n7` is about `node/n7`. */
+function subjectOfAlert(address: string): string {
+  return address.split('/').slice(2).join('/')
+}
+
+type Audience = Pick<OfferSpec, 'for' | 'owner'>
+
+/** Whether the catalog of a principal has an offer. */
+export function isOfferedTo(view: StateView, principal: string, offer: Audience): boolean {
+  return !isPerson(principal) || isFor(personOf(view, principal), offer)
+}
+
+function isFor(person: Person, { for: teams = [EVERYONE], owner = '' }: Audience): boolean {
+  return person.isOperator || [...teams, owner].some(team => person.teams.has(team))
+}
+
+function offerAt(view: StateView, name: string) {
+  return contextAt(view, addressNamed('offer', name))
+}
+
+/** An order that adds a share has to pass the gate first; one that takes it away holds at once. */
+function isSharedWith(view: StateView, { teams }: Person, path: string): boolean {
+  const stack = contextAt(view, stackAddress(path))
+  if (stack === undefined) return false
+  const { declared, applied } = stack
+  return (declared.spec.share ?? []).some(
+    team => teams.has(team) && (applied ?? declared).spec.share?.includes(team),
+  )
+}
+
+/**
+ * Requests are for their authors, for people who may edit all that they change, and for those who publish a part of it:
+ * these have a say. Of a request of no path no role says who else may see it.
+ */
+function maySeeRequest(
+  view: StateView,
+  address: Address<'proposal'>,
+  person: Person,
+  may: Reader['may'],
+): boolean {
+  const request = view.get(address)
+  if (request === undefined) return false
+  const { authors, base, affects = [] } = contextOf(request)
+  const paths = requestPaths(view, { base })
+  if (authors.some(by => personOf(view, by).identity === person.identity)) return true
+  if (affects.some(path => may('publisher', path))) return true
+  if (paths.length === 0) return false
+  const governed = paths.filter(path => namespacesOf(view, path).length > 0)
+  return governed.every(path => may('editor', path)) || governed.some(path => may('publisher', path))
+}
+
+/** Where somebody has a role; `/` is everywhere that no namespace says otherwise. */
+export function rolesOf(view: StateView, principal: string, isReader: boolean): readonly RoleAt[] {
+  const governed = namespacePaths(view)
+  const person = personOf(view, principal)
+  const everywhere: RoleAt = { path: '/', role: isReader ? 'viewer' : 'admin' }
+  if ((governed.length === 0 && !isStrict(view)) || person.isOperator) return [everywhere]
+  return governed.flatMap(path => {
+    const role = roleIn(namespacesOf(view, path), person)
+    return role === undefined ? [] : [{ path, role }]
+  })
+}
+
+/**
+ * The first ConfigSet that somebody declares without being allowed to look at its path. What they hear must not depend
+ * on what is there: otherwise "nothing to change" would tell them that they guessed its values.
+ */
+export function hiddenFrom(
+  view: StateView,
+  principal: string,
+  declared: readonly ManifestDocument[],
+): ConfigSetDocument | undefined {
+  if (!isPerson(principal)) return undefined
+  const reader = readerOf(view, principal)
+  return declared
+    .filter(document => document.kind === 'ConfigSet')
+    .find(({ path }) => !reader.may('viewer', path))
+}
+
+export function hiddenAt(view: StateView, principal: string, path: string): boolean {
+  return isPerson(principal) && !readerOf(view, principal).may('viewer', path)
+}
+
+/** The refusal to show something. */
+export function kept(what: string): KonorError {
+  return new KonorError(
+    'KONOR_ENGINE_DENIED',
+    `permission denied: your roles do not allow you to view ${what}. Contact the owner or an operator`,
+  )
+}
+
+/** Where the authors of a request need a role: at the paths that it changes, and at those that govern its documents. */
+export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): readonly string[] {
+  const paths = Object.keys(base).flatMap(address =>
+    address.startsWith('configset/')
+      ? [`/${restOf(address as Address)}`]
+      : governing(view, address as Address),
+  )
+  return [...new Set(paths)]
+}
+
+/** Whose publishers review a request. */
+export function reviewPaths(view: StateView, wording: Pick<Wording, 'base' | 'affects'>): readonly string[] {
+  return [...new Set([...requestPaths(view, wording), ...(wording.affects ?? [])])]
+}
+
+/** Nothing governs a document that does not exist yet. */
+function governing(view: StateView, address: Address): readonly string[] {
+  if (kindOf(address) === 'group') return groupPaths(view, restOf(address))
+  const owner = ownerOf(view, address)
+  return owner === undefined ? [] : [owner]
+}

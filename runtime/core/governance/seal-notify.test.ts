@@ -1,0 +1,25 @@
+import test from 'ava'
+import { derivedRing } from '../../lib/sealing/key-ring.ts'
+import { hostOf, isSealedAddress, openAddress } from '../../lib/sealing/sealed-address.ts'
+import { Seals } from '../../lib/sealing/seals.ts'
+import { sealNotify } from './seal-entries.ts'
+
+const seals = new Seals(derivedRing(new Uint8Array(32)))
+const PLAIN = 'https://hooks.example/of-theirs'
+
+test('what is shown of an address from before there were sealed ones may be given back', t => {
+  const [now] = sealNotify(seals, [{ url: PLAIN }], [{ url: hostOf(PLAIN), as: 'slack' }])
+  t.is(now?.as, 'slack')
+  t.true(isSealedAddress(now?.url ?? ''))
+  t.is(openAddress(seals, now?.url ?? ''), PLAIN)
+})
+
+test('what is shown of an address stands for no other one', t => {
+  const shown = [{ url: hostOf(PLAIN) }]
+  const invalid = (message: RegExp) => ({ code: 'KONOR_ENGINE_INVALID', message })
+  const sealed = sealNotify(seals, [], [{ url: PLAIN }])
+  for (const before of [[], [{ url: 'https://other.example/of-theirs' }], sealed])
+    t.throws(() => sealNotify(seals, before, shown), invalid(/specify the full URL$/))
+  const two = [{ url: PLAIN }, { url: `${PLAIN}/too` }]
+  t.throws(() => sealNotify(seals, two, shown), invalid(/konor seal renew/))
+})

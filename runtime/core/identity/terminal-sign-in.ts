@@ -1,0 +1,229 @@
+import * as client from 'openid-client'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
+import type { TerminalClient } from './identity-provider.ts'
+import { CLOCK_SKEW_SECONDS, reasonOf, TIMEOUT_SECONDS } from './oidc-provider.ts'
+
+/** What a provider gave a terminal. */
+export interface Tokens {
+  /** The ID token, which is what central takes. Some providers leave it out when they refresh. */
+  readonly token: string | undefined
+  /** How long that token is valid from now. */
+  readonly lifeMs: number
+  readonly refreshToken: string | undefined
+}
+
+/** A sign-in that waits for a person. */
+export interface DeviceSignIn {
+  readonly url: string
+  readonly code: string
+  finish(signal: AbortSignal): Promise<Tokens>
+}
+
+export interface BrowserSignIn {
+  readonly url: string
+  readonly state: string
+  /** @param answer The query that the browser came back with. */
+  finish(answer: string): Promise<Tokens>
+}
+
+export interface SignInChoices {
+  /** False: do not request `offline_access`, even where the provider lists it. */
+  readonly offlineAccess?: boolean | undefined
+  /** Sends `prompt=consent`. Some providers need it for a refresh token. Entra ID then asks for an admin's approval. */
+  readonly consent?: boolean | undefined
+}
+
+const OFFLINE = 'offline_access'
+
+/** What to do about the refusals that a person can mend. */
+const ADVICE: Readonly<Record<string, string>> = {
+  access_denied: 'the sign-in was declined at the identity provider',
+  expired_token: 'the code expired before it was entered',
+  invalid_client:
+    "the client is not accepted for this sign-in method. Switch between --device and --browser, or check central's --oidc-cli-client-id and --oidc-cli-client-secret-file",
+  invalid_request: 'if the client has a secret, start central with --oidc-cli-client-secret-file',
+  invalid_scope: "a requested scope is not allowed. Check central's --oidc-scope",
+  invalid_grant: 'the session at the identity provider has ended',
+  not_allowed: 'this user or client is not allowed to use offline tokens',
+  unauthorized_client:
+    'the client is not allowed to use this sign-in method. Switch between --device and --browser',
+}
+
+/**
+ * A provider as a terminal sees it: a public client with the device flow (RFC 8628) or PKCE on loopback (RFC 8252).
+ * All methods throw `KONOR_CLI_LOGIN` when the provider refuses, and `KONOR_API_PROVIDER_AWAY` when it does not answer.
+ */
+export class TerminalSignIn {
+  readonly #config: client.Configuration
+  readonly #host: string
+  readonly #scopes: readonly string[]
+  readonly #consent: boolean
+  readonly #clock: Clock
+  /** The `Date` header of the last response. */
+  #providerTimeMs = Number.NaN
+
+  private constructor(
+    config: client.Configuration,
+    terminal: TerminalClient,
+    clock: Clock,
+    choices: SignInChoices,
+  ) {
+    const { offlineAccess = true, consent = false } = choices
+    this.#config = config
+    this.#host = new URL(terminal.issuer).host
+    this.#clock = clock
+    this.#consent = consent
+    // Providers that do not list this scope refuse it, or refresh without it.
+    const offline = config.serverMetadata().scopes_supported?.filter(one => one === OFFLINE) ?? []
+    this.#scopes = [...new Set([...terminal.scopes, ...offline])].filter(
+      one => offlineAccess || one !== OFFLINE,
+    )
+    config[client.customFetch] = (url, init) => this.#fetch(url, init)
+  }
+
+  static async discover(
+    terminal: TerminalClient,
+    clock: Clock,
+    choices: SignInChoices = {},
+  ): Promise<TerminalSignIn> {
+    const { clientId, clientSecret } = terminal
+    const issuer = new URL(terminal.issuer)
+    const config = await asking(issuer.host, () =>
+      client.discovery(
+        issuer,
+        clientId,
+        { [client.clockTolerance]: CLOCK_SKEW_SECONDS },
+        clientSecret === undefined ? client.None() : client.ClientSecretPost(clientSecret),
+        {
+          execute: issuer.protocol === 'http:' ? [client.allowInsecureRequests] : [],
+          timeout: TIMEOUT_SECONDS,
+          [client.customFetch]: outboundFetch,
+        },
+      ),
+    )
+    return new TerminalSignIn(config, terminal, clock, choices)
+  }
+
+  get hasDeviceFlow(): boolean {
+    return this.#config.serverMetadata().device_authorization_endpoint !== undefined
+  }
+
+  get asksOfflineAccess(): boolean {
+    return this.#scopes.includes(OFFLINE)
+  }
+
+  /** RFC 8628 has no PKCE, so it is added only where the provider refuses a request without it, as Keycloak can. */
+  async byDevice(): Promise<DeviceSignIn> {
+    try {
+      return await this.#byDevice({}, {})
+    } catch (thrown) {
+      if (oauthErrorOf(thrown) !== 'invalid_request') throw thrown
+      const verifier = client.randomPKCECodeVerifier()
+      const challenge = await client.calculatePKCECodeChallenge(verifier)
+      return this.#byDevice(
+        { code_challenge: challenge, code_challenge_method: 'S256' },
+        { code_verifier: verifier },
+      )
+    }
+  }
+
+  async #byDevice(challenge: Record<string, string>, proof: Record<string, string>): Promise<DeviceSignIn> {
+    const begun = await asking(this.#host, () =>
+      client.initiateDeviceAuthorization(this.#config, { scope: this.#scopes.join(' '), ...challenge }),
+    )
+    return {
+      url: begun.verification_uri_complete ?? begun.verification_uri,
+      code: begun.user_code,
+      finish: signal =>
+        this.#tokens(() => client.pollDeviceAuthorizationGrant(this.#config, begun, proof, { signal })),
+    }
+  }
+
+  async byBrowser(returnTo: string): Promise<BrowserSignIn> {
+    const [verifier, state, nonce] = [
+      client.randomPKCECodeVerifier(),
+      client.randomState(),
+      client.randomNonce(),
+    ]
+    const url = await asking(this.#host, async () =>
+      client.buildAuthorizationUrl(this.#config, {
+        redirect_uri: returnTo,
+        scope: this.#scopes.join(' '),
+        code_challenge: await client.calculatePKCECodeChallenge(verifier),
+        code_challenge_method: 'S256',
+        state,
+        nonce,
+        ...(this.#consent ? { prompt: 'consent' } : {}),
+      }),
+    )
+    const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce }
+    const finish = (answer: string): Promise<Tokens> =>
+      this.#tokens(() => client.authorizationCodeGrant(this.#config, new URL(`${returnTo}${answer}`), checks))
+    return { url: url.href, state, finish }
+  }
+
+  refresh(refreshToken: string): Promise<Tokens> {
+    return this.#tokens(() => client.refreshTokenGrant(this.#config, refreshToken))
+  }
+
+  /** False where the provider has no way to. */
+  async revoke(refreshToken: string): Promise<boolean> {
+    if (this.#config.serverMetadata().revocation_endpoint === undefined) return false
+    await asking(this.#host, () =>
+      client.tokenRevocation(this.#config, refreshToken, { token_type_hint: 'refresh_token' }),
+    )
+    return true
+  }
+
+  async #tokens(
+    grant: () => Promise<client.TokenEndpointResponse & client.TokenEndpointResponseHelpers>,
+  ): Promise<Tokens> {
+    const answer = await asking(this.#host, grant)
+    const { exp = 0, iat = 0 } = answer.claims() ?? {}
+    // Entra ID dates `iat` five minutes back, so the latest of the known times counts as now.
+    const times = [this.#providerTimeMs, this.#clock.wallMs()].filter(timeMs => timeMs < exp * 1_000)
+    const lifeMs = exp * 1_000 - Math.max(iat * 1_000, ...times)
+    return { token: answer.id_token, lifeMs, refreshToken: answer.refresh_token }
+  }
+
+  async #fetch(url: string, init: object): Promise<Response> {
+    const response = await outboundFetch(url, init)
+    this.#providerTimeMs = Date.parse(response.headers.get('date') ?? '')
+    const { device_authorization_endpoint: device = '' } = this.#config.serverMetadata()
+    if (!response.ok || url !== URL.parse(device)?.href) return response
+    // Google names this field `verification_url`.
+    const body = (await response.json()) as Readonly<Record<string, unknown>>
+    return Response.json({ verification_uri: body['verification_url'], ...body })
+  }
+}
+
+/** The OAuth error code with which a provider refused, for an error of `TerminalSignIn`. */
+export function oauthErrorOf(thrown: unknown): unknown {
+  return thrown instanceof KonorError ? thrown.details['error'] : undefined
+}
+
+/** Causes are dropped, and so are the provider's own descriptions: they may hold tokens and codes. */
+async function asking<Answer>(host: string, ask: () => Promise<Answer>): Promise<Answer> {
+  try {
+    return await ask()
+  } catch (thrown) {
+    const error = refusalIn(thrown)
+    if (error === undefined)
+      throw new KonorError('KONOR_API_PROVIDER_AWAY', `cannot sign in at ${host}: ${reasonOf(thrown)}`)
+    const advice = Object.hasOwn(ADVICE, error) ? `: ${ADVICE[error]}` : ''
+    throw new KonorError('KONOR_CLI_LOGIN', `${host} denied the sign-in (${error})${advice}`, {
+      details: { error },
+    })
+  }
+}
+
+function refusalIn(thrown: unknown): string | undefined {
+  if (thrown instanceof client.WWWAuthenticateChallengeError) return 'invalid_client'
+  const isRefusal =
+    thrown instanceof client.AuthorizationResponseError ||
+    (thrown instanceof client.ResponseBodyError && thrown.status !== 429)
+  if (!isRefusal) return undefined
+  return /^[a-z_]{1,40}$/.test(thrown.error) ? thrown.error : 'no reason'
+}

@@ -1,0 +1,205 @@
+import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/address.ts'
+import {
+  type ActorIndex,
+  type Effect,
+  IndexTables,
+  type KernelState,
+  type StateView,
+  type Total,
+} from './kernel-state.ts'
+import type { ActorRecord } from './actor-record.ts'
+
+/**
+ * Changes on top of a base that is not touched: what a fold writes to. Drafts stack: one for the batch that is not
+ * durable yet, one for the input that may still fault. Dropping a draft is the undo.
+ */
+export class Draft implements StateView {
+  readonly #base: StateView
+  readonly #actors = new Map<Address, ActorRecord | null>()
+  /** Kind → how many more actors of it there are than in the base: routes ask for it with each input. */
+  readonly #more = new Map<string, number>()
+  readonly #effects = new Map<string, Effect | null>()
+  readonly #ended = new Map<string, readonly Address[]>()
+  #moreActors = 0
+  #moreEffects = 0
+  /** Made when first asked: most drafts never are. */
+  #indexes: IndexTables | undefined
+
+  constructor(base: StateView) {
+    this.#base = base
+  }
+
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined {
+    const changed = this.#actors.get(address) as ActorRecord<Kind> | null | undefined
+    return changed === undefined ? this.#base.get(address) : (changed ?? undefined)
+  }
+
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[] {
+    return this.#merge(this.#base.list(kind), address => kindOf(address) === kind)
+  }
+
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[] {
+    return this.#merge(this.#base.listBelow(prefix), address => address.startsWith(prefix))
+  }
+
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[] {
+    const base = this.#base.listUnder(index, key)
+    if (this.#actors.size === 0) return base
+    const own = [...this.#changesUnder(index, key).addresses].flatMap(
+      address => this.get(address as Address<Kind>) ?? [],
+    )
+    return [...base.filter(({ address }) => !this.#actors.has(address)), ...own].sort(byAddress)
+  }
+
+  totalUnder(index: ActorIndex, key: string): Total {
+    const base = this.#base.totalUnder(index, key)
+    const more = this.#changesUnder(index, key)
+    return { count: base.count + more.count, weight: base.weight + more.weight }
+  }
+
+  actorCount(): number {
+    return this.#base.actorCount() + this.#moreActors
+  }
+
+  count(kind: string): number {
+    return this.#base.count(kind) + (this.#more.get(kind) ?? 0)
+  }
+
+  effects(): ReadonlyMap<string, Effect> {
+    const merged = new Map(this.#base.effects())
+    for (const [key, effect] of this.#effects) {
+      if (effect === null) merged.delete(key)
+      else merged.set(key, effect)
+    }
+    return merged
+  }
+
+  effectCount(): number {
+    return this.#base.effectCount() + this.#moreEffects
+  }
+
+  effect(key: string): Effect | undefined {
+    const changed = this.#effects.get(key)
+    return changed === undefined ? this.#base.effect(key) : (changed ?? undefined)
+  }
+
+  set(record: ActorRecord): void {
+    const before = this.get(record.address)
+    if (before === undefined) this.#countMore(record.address, 1)
+    this.#indexes?.note(record.address, before, record)
+    this.#actors.set(record.address, record)
+  }
+
+  ended(kind: string): readonly Address[] {
+    return this.#ended.get(kind) ?? this.#base.ended(kind)
+  }
+
+  /** Keeps an ended actor readable and lets the oldest of its kind go, past `retain` of them. */
+  keepEnded(record: ActorRecord, retain: number): void {
+    this.set(record)
+    const kind = kindOf(record.address)
+    const kept = [...this.ended(kind), record.address]
+    while (kept.length > retain) {
+      const oldest = kept.shift()
+      if (oldest !== undefined) this.delete(oldest)
+    }
+    this.#ended.set(kind, kept)
+  }
+
+  /** An ended actor lives again: it no longer counts as ended. */
+  forgetEnded(address: Address): void {
+    const kind = kindOf(address)
+    this.#ended.set(
+      kind,
+      this.ended(kind).filter(other => other !== address),
+    )
+  }
+
+  delete(address: Address): void {
+    const before = this.get(address)
+    if (before !== undefined) this.#countMore(address, -1)
+    this.#indexes?.note(address, before, undefined)
+    this.#actors.set(address, null)
+  }
+
+  setEffect(effect: Effect): void {
+    if (this.effect(effect.key) === undefined) this.#moreEffects++
+    this.#effects.set(effect.key, effect)
+  }
+
+  deleteEffect(key: string): void {
+    if (this.effect(key) !== undefined) this.#moreEffects--
+    this.#effects.set(key, null)
+  }
+
+  /** The addresses this draft wrote, in the order of their first write. */
+  changed(): Iterable<Address> {
+    return this.#actors.keys()
+  }
+
+  get changedCount(): number {
+    return this.#actors.size
+  }
+
+  /** Moves every change into a draft below. */
+  mergeInto(below: Draft): void {
+    for (const [address, record] of this.#actors) {
+      if (record === null) below.delete(address)
+      else below.set(record)
+    }
+    for (const [kind, addresses] of this.#ended) below.#ended.set(kind, addresses)
+    for (const [key, effect] of this.#effects) {
+      if (effect === null) below.deleteEffect(key)
+      else below.setEffect(effect)
+    }
+  }
+
+  /** Makes every change part of the state. */
+  applyTo(state: KernelState): void {
+    for (const [address, record] of this.#actors) {
+      if (record === null) state.delete(address)
+      else state.set(record)
+    }
+    for (const [key, effect] of this.#effects) {
+      if (effect === null) state.deleteEffect(key)
+      else state.setEffect(effect)
+    }
+    for (const [kind, addresses] of this.#ended) state.setEnded(kind, addresses)
+  }
+
+  #countMore(address: Address, by: 1 | -1): void {
+    const kind = kindOf(address)
+    this.#more.set(kind, (this.#more.get(kind) ?? 0) + by)
+    this.#moreActors += by
+  }
+
+  #changesUnder(index: ActorIndex, key: string): ReturnType<IndexTables['at']> {
+    this.#indexes ??= new IndexTables(kind =>
+      [...this.#actors]
+        .filter(([address]) => kindOf(address) === kind)
+        .map(([address, record]) => [this.#base.get(address), record ?? undefined]),
+    )
+    return this.#indexes.at(index, key)
+  }
+
+  #merge<Kind extends string>(
+    base: readonly ActorRecord<Kind>[],
+    mine: (address: Address) => boolean,
+  ): readonly ActorRecord<Kind>[] {
+    if (this.#actors.size === 0) return base
+    const merged = new Map<Address, ActorRecord<Kind>>(base.map(record => [record.address, record]))
+    let differs = false
+    for (const [address, record] of this.#actors) {
+      if (!mine(address)) continue
+      differs = true
+      if (record === null) merged.delete(address)
+      else merged.set(address, record as ActorRecord<Kind>)
+    }
+    if (!differs) return base
+    return [...merged.values()].sort(byAddress)
+  }
+}
+
+function byAddress(a: ActorRecord, b: ActorRecord): number {
+  return a.address < b.address ? -1 : a.address > b.address ? 1 : 0
+}

@@ -1,0 +1,277 @@
+import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/address.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { ActorRecord } from './actor-record.ts'
+
+/** An effect that the host owes the world: kept until its result is an input. */
+export interface Effect {
+  readonly key: string
+  readonly kind: string
+  readonly data: CborValue
+  /** The actor that asked: its result goes there. */
+  readonly from: Address
+  readonly sinceSeq: number
+}
+
+/** Reads of the state; what routers decide on. */
+export interface StateView {
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined
+  /** All actors of a kind, in the order of their addresses. */
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[]
+  /** The actors whose address starts with `KIND/PREFIX/`, in address order. */
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[]
+  /** The actors that stand under a key of an index, in address order. */
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[]
+  /** Their number and weight, without a look at any of them. */
+  totalUnder(index: ActorIndex, key: string): Total
+  /** How many actors there are of all kinds. */
+  actorCount(): number
+  /** How many actors of a kind there are, ended ones that are still readable included. */
+  count(kind: string): number
+  effects(): ReadonlyMap<string, Effect>
+  /** The effect that waits under `key`. */
+  effect(key: string): Effect | undefined
+  effectCount(): number
+  /** Ended actors of a kind that are still readable, oldest first: what `retain` counts. */
+  ended(kind: string): readonly Address[]
+}
+
+/** Where a fold stands: the last record that was folded. */
+export interface Position {
+  readonly timeline: number
+  readonly epoch: number
+  readonly seq: number
+  readonly timeMs: number
+  readonly foldVersion: number
+}
+
+const ZERO_POSITION: Position = { timeline: 1, epoch: 0, seq: 0, timeMs: 0, foldVersion: 0 }
+
+/** The whole state: actors, outbox, ended actors still readable, and the position. */
+export class KernelState implements StateView {
+  position: Position = ZERO_POSITION
+  readonly #kinds = new Map<string, Map<Address, ActorRecord>>()
+  /** Addresses of a kind in order, until one is added or removed: replacing a record does not sort again. */
+  readonly #sorted = new Map<string, readonly Address[]>()
+  readonly #effects = new Map<string, Effect>()
+  readonly #ended = new Map<string, readonly Address[]>()
+  readonly #indexes = new IndexTables(kind => this.list(kind).map(record => [undefined, record]))
+
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined {
+    return this.#kinds.get(kindOf(address))?.get(address) as ActorRecord<Kind> | undefined
+  }
+
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[] {
+    const actors = this.#kinds.get(kind)
+    return actors === undefined ? [] : this.#records<Kind>(actors, this.#addresses(kind, actors))
+  }
+
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[] {
+    const kind = kindOf(prefix as string as Address)
+    const actors = this.#kinds.get(kind)
+    if (actors === undefined) return []
+    const all = this.#addresses(kind, actors)
+    const from = lowerBound(all, prefix)
+    let to = from
+    while (to < all.length && all[to]?.startsWith(prefix)) to++
+    return this.#records<KindIn<Prefix>>(actors, all.slice(from, to))
+  }
+
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[] {
+    const actors = this.#kinds.get(index.kind)
+    return actors === undefined
+      ? []
+      : this.#records<Kind>(actors, [...this.#indexes.at(index, key).addresses].sort())
+  }
+
+  totalUnder(index: ActorIndex, key: string): Total {
+    const { count, weight } = this.#indexes.at(index, key)
+    return { count, weight }
+  }
+
+  actorCount(): number {
+    let count = 0
+    for (const actors of this.#kinds.values()) count += actors.size
+    return count
+  }
+
+  #addresses(kind: string, actors: ReadonlyMap<Address, ActorRecord>): readonly Address[] {
+    let sorted = this.#sorted.get(kind)
+    if (sorted === undefined) {
+      sorted = [...actors.keys()].sort()
+      this.#sorted.set(kind, sorted)
+    }
+    return sorted
+  }
+
+  #records<Kind extends string>(
+    actors: ReadonlyMap<Address, ActorRecord>,
+    addresses: readonly Address[],
+  ): ActorRecord<Kind>[] {
+    const records: ActorRecord[] = []
+    for (const address of addresses) {
+      const record = actors.get(address)
+      if (record !== undefined) records.push(record)
+    }
+    return records as ActorRecord<Kind>[]
+  }
+
+  count(kind: string): number {
+    return this.#kinds.get(kind)?.size ?? 0
+  }
+
+  effects(): ReadonlyMap<string, Effect> {
+    return this.#effects
+  }
+
+  effect(key: string): Effect | undefined {
+    return this.#effects.get(key)
+  }
+
+  effectCount(): number {
+    return this.#effects.size
+  }
+
+  /** The same state, to go on from by itself. Records never change, so the two share them. */
+  copy(): KernelState {
+    const copy = new KernelState()
+    copy.position = this.position
+    for (const [kind, actors] of this.#kinds) copy.#kinds.set(kind, new Map(actors))
+    for (const [kind, addresses] of this.#sorted) copy.#sorted.set(kind, addresses)
+    for (const [key, effect] of this.#effects) copy.#effects.set(key, effect)
+    for (const [kind, addresses] of this.#ended) copy.#ended.set(kind, addresses)
+    return copy
+  }
+
+  set(record: ActorRecord): void {
+    const kind = kindOf(record.address)
+    let actors = this.#kinds.get(kind)
+    if (actors === undefined) {
+      actors = new Map()
+      this.#kinds.set(kind, actors)
+    }
+    const before = actors.get(record.address)
+    if (before === undefined) this.#sorted.delete(kind)
+    this.#indexes.note(record.address, before, record)
+    actors.set(record.address, record)
+  }
+
+  delete(address: Address): void {
+    const kind = kindOf(address)
+    this.#indexes.note(address, this.get(address), undefined)
+    if (this.#kinds.get(kind)?.delete(address) === true) this.#sorted.delete(kind)
+  }
+
+  setEffect(effect: Effect): void {
+    this.#effects.set(effect.key, effect)
+  }
+
+  deleteEffect(key: string): void {
+    this.#effects.delete(key)
+  }
+
+  ended(kind: string): readonly Address[] {
+    return this.#ended.get(kind) ?? []
+  }
+
+  setEnded(kind: string, addresses: readonly Address[]): void {
+    this.#ended.set(kind, addresses)
+  }
+
+  *actors(): Iterable<ActorRecord> {
+    for (const kind of [...this.#kinds.keys()].sort()) yield* this.list(kind)
+  }
+
+  /** Every kind with ended actors, for the state's bytes. */
+  allEnded(): Readonly<Record<string, readonly Address[]>> {
+    return Object.fromEntries([...this.#ended].filter(([, addresses]) => addresses.length > 0))
+  }
+}
+
+function lowerBound(addresses: readonly Address[], prefix: string): number {
+  let low = 0
+  let high = addresses.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    const address = addresses[middle]
+    if (address !== undefined && address < prefix) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/**
+ * A way to find actors of one kind without walking all of them. It is derived from the actors when it is first asked,
+ * and is no part of the state's bytes. Both functions are pure.
+ */
+export interface ActorIndex<Kind extends string = string> {
+  readonly kind: Kind
+  /** The keys under which an actor is found, each once. */
+  keysOf(record: ActorRecord<Kind>): Iterable<string>
+  /** A whole number that is added up for each key. */
+  weightOf?(record: ActorRecord<Kind>): number
+}
+
+/** How many actors stand under a key, and what they weigh together. */
+export interface Total {
+  readonly count: number
+  readonly weight: number
+}
+
+interface Entry {
+  readonly addresses: Set<Address>
+  count: number
+  weight: number
+}
+
+/** An actor before and after a change; undefined where it is not there. */
+type Change = readonly [before: ActorRecord | undefined, after: ActorRecord | undefined]
+type Table = Map<string, Entry>
+
+const NO_ENTRY: Entry = { addresses: new Set(), count: 0, weight: 0 }
+
+/**
+ * The indexes that a state or a draft has been asked for, kept up with its changes. Those of a draft hold only what it
+ * changed, so their totals may be negative.
+ */
+export class IndexTables {
+  readonly #tables = new Map<ActorIndex, Table>()
+  readonly #changesSoFar: (kind: string) => Iterable<Change>
+
+  constructor(changesSoFar: (kind: string) => Iterable<Change>) {
+    this.#changesSoFar = changesSoFar
+  }
+
+  at(index: ActorIndex, key: string): Total & { readonly addresses: ReadonlySet<Address> } {
+    let table = this.#tables.get(index)
+    if (table === undefined) {
+      table = new Map()
+      for (const change of this.#changesSoFar(index.kind)) noteIn(table, index, change)
+      this.#tables.set(index, table)
+    }
+    return table.get(key) ?? NO_ENTRY
+  }
+
+  note(address: Address, before: ActorRecord | undefined, after: ActorRecord | undefined): void {
+    if (this.#tables.size === 0) return
+    const kind = kindOf(address)
+    for (const [index, table] of this.#tables) if (index.kind === kind) noteIn(table, index, [before, after])
+  }
+}
+
+function noteIn(table: Table, index: ActorIndex, [before, after]: Change): void {
+  if (before !== undefined) count(table, index, before, -1)
+  if (after !== undefined) count(table, index, after, 1)
+}
+
+function count(table: Table, index: ActorIndex, record: ActorRecord, by: 1 | -1): void {
+  const weight = index.weightOf?.(record) ?? 0
+  for (const key of index.keysOf(record)) {
+    const entry = table.get(key) ?? { addresses: new Set(), count: 0, weight: 0 }
+    entry.count += by
+    entry.weight += by * weight
+    if (by === 1) entry.addresses.add(record.address)
+    else entry.addresses.delete(record.address)
+    if (entry.count === 0 && entry.weight === 0 && entry.addresses.size === 0) table.delete(key)
+    else table.set(key, entry)
+  }
+}

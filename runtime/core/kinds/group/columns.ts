@@ -1,0 +1,92 @@
+import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { displayName } from '../../contract/display-name.ts'
+import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
+import type { ProcessView } from '../../contract/process-view.ts'
+import type { Column } from '../column.ts'
+import { troubleOf } from './spread.ts'
+
+export const groupColumns: readonly Column<GroupView>[] = [
+  { title: 'NAME', cell: group => group.name },
+  { title: 'STATE', cell: group => group.state },
+  { title: 'POLICY', cell: group => group.policy },
+  { title: 'REVISION', cell: group => group.committed?.revision },
+  { title: 'CANDIDATE', cell: group => group.candidate?.revision },
+  { title: 'NODES', cell: group => group.counts.nodes },
+  { title: 'LIVE', cell: group => group.counts.live },
+  { title: 'APPLIED', cell: group => countOf(group, 'applied') },
+  { title: 'HELD', cell: group => group.held.map(({ path }) => path).join(','), wide: true },
+  { title: 'SETS', cell: group => group.sets.join(','), wide: true },
+  { title: 'LAST-COMMIT', age: 'LAST-COMMIT', cell: group => group.committed?.at },
+  // Last, since scripts read the others by their place.
+  { title: 'DELIVERED', cell: group => countOf(group, 'has') },
+  { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
+  {
+    title: 'NOTE',
+    cell: ({ held }) => (held.some(({ job }) => job === undefined) ? 'held' : undefined),
+    sparse: true,
+  },
+]
+
+export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
+  { title: 'NODE', cell: node => node.node },
+  { title: 'LIVENESS', cell: node => node.liveness },
+  { title: 'STAGED', cell: node => node.staged },
+  { title: 'ACTIVE', cell: node => node.active },
+  { title: 'ACTIVATION', cell: node => node.activation },
+  { title: 'STALE', cell: node => node.stale },
+  { title: 'PROGRESS', cell: node => progressText(node) },
+  { title: 'SINCE', age: 'SINCE', cell: node => node.since },
+  { title: 'PROCESSES', cell: ({ processes }) => programsText(processes) },
+  { title: 'JOINED-VIA', cell: node => node.via },
+]
+
+/** Programs as their node knows them. */
+export const processColumns: readonly Column<ProcessView>[] = [
+  { title: 'PROCESS', cell: one => one.process },
+  { title: 'STATE', cell: one => displayName(one.state) },
+  { title: 'REVISION', cell: one => one.revision },
+  { title: 'SINCE', age: 'SINCE', cell: one => one.since },
+  { title: 'MESSAGE', cell: one => one.said },
+  { title: 'INSTANCE', cell: one => one.instance, wide: true },
+  { title: 'RESTARTS', cell: one => one.restarts },
+]
+
+export const revisionColumns: readonly Column<RevisionView>[] = [
+  { title: 'REVISION', cell: revision => revision.revision },
+  { title: 'OUTCOME', cell: revision => revision.outcome },
+  { title: 'KIND', cell: revision => revision.kind },
+  { title: 'BY', cell: revision => revision.by },
+  { title: 'JOB', cell: revision => revision.job },
+  { title: 'DIGEST', cell: revision => revision.digest, wide: true },
+  { title: 'CREATED', age: 'AGE', cell: revision => revision.at },
+  // Last, since scripts read the others by their place.
+  { title: 'RESTORES', cell: revision => revision.restores },
+  { title: 'REASON', cell: revision => revision.reason },
+]
+
+export const heldColumns: readonly Column<GroupView['held'][number]>[] = [
+  { title: 'PATH', cell: held => held.path },
+  { title: 'RUNNING-VERSION', cell: held => held.pinned },
+  { title: 'NEWEST-VERSION', cell: held => held.head },
+  { title: 'QUEUED-IN-JOB', cell: held => held.job, sparse: true },
+]
+
+/** Counts the candidate while there is one, and otherwise the committed revision. */
+function countOf({ counts, candidate, rollout }: GroupView, name: 'applied' | 'has'): number | undefined {
+  return candidate === undefined || rollout === undefined ? counts[name] : rollout.counts[name]
+}
+
+function programsText(processes: readonly ProcessView[] = []): string {
+  const names = [...new Set(processes.map(({ process }) => process))].join(',')
+  return troubleOf(processes) ?? (names === '' ? 'none' : names)
+}
+
+function progressText({ absent, progress, fallback, programs }: GroupNodeView): string | undefined {
+  if (absent === true) return 'absent (rollouts do not wait for it)'
+  if (fallback !== undefined) return `fell back from revision ${fallback.from}: ${fallback.reason}`
+  if (progress === undefined) return undefined
+  const { revision, reason } = progress
+  // The agent has done its part; that it was applied is for programs to say.
+  const phase = progress.phase === 'applied' && programs !== 'running' ? 'delivered' : progress.phase
+  return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
+}

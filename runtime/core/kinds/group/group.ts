@@ -1,0 +1,107 @@
+import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
+import { duration } from '../../../../policies/kit/option-schemas.ts'
+import type { GroupView } from '../../contract/views.ts'
+import type { DocumentText } from '../../manifest/document-kind.ts'
+import { closed } from '../../manifest/json-schema.ts'
+import { pointerOf } from '../../manifest/json-pointer.ts'
+import {
+  GROUP_PROCESSES_MAX,
+  GROUP_SETS_MAX,
+  PROCESS_NAME_LENGTH_MAX,
+} from '../../manifest/manifest-bounds.ts'
+import type { GroupDocument } from '../../manifest/manifest-document.ts'
+import type { Problem } from '../../manifest/problems.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
+import { defineKind } from '../kind.ts'
+import { tableBelow, tableOf } from '../part.ts'
+import { namespaceColumn } from '../plain-kind.ts'
+import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
+import { groupComponents } from './components.ts'
+
+type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'>
+
+const ABSENT_AFTER = `how long a node can be offline before rollouts stop waiting for it, such as \`90m\` (default: ${ABSENT_AFTER_DEFAULT})`
+
+/** Nodes that run the same ConfigSets, by the same policy. */
+export const group = defineKind<GroupView>({
+  kind: 'Group',
+  singular: 'group',
+  plural: 'groups',
+  namedBy: 'name',
+  isOwnable: true,
+  spec: closed(
+    {
+      sets: { type: 'array', minItems: 1, maxItems: GROUP_SETS_MAX, items: pathSchema },
+      policy: nameSchema,
+    },
+    {
+      absentAfter: { ...duration, description: ABSENT_AFTER },
+      nodes: {
+        ...nodeLabelsSchema,
+        description:
+          'selects the nodes that have all of these token labels, in addition to nodes that joined with a token for the group',
+      },
+      nodesOf: {
+        ...pathSchema,
+        description: 'the Namespace whose nodes `nodes` selects (default: nodes that belong to no Namespace)',
+      },
+      processes: {
+        type: 'array',
+        maxItems: GROUP_PROCESSES_MAX,
+        uniqueItems: true,
+        items: { type: 'string', minLength: 1, maxLength: PROCESS_NAME_LENGTH_MAX },
+        description:
+          'the names of the processes that every node must run. A node that is missing one does not count as applied',
+      },
+    },
+  ),
+  read: ({ name, labels, spec, origin }: DocumentText<GroupSpec>) => ({
+    kind: 'Group',
+    name,
+    labels,
+    ...spec,
+    origin,
+  }),
+  check: (document: GroupDocument) => [...repeatedSets(document.sets), ...lonelyNamespace(document)],
+  components: groupComponents,
+  routes: {
+    list: (control, page) => control.groups(page),
+    one: (control, name) => control.group(name),
+    summaries: {
+      list: 'List groups',
+      one: 'Get a group with its committed revision, rollout and held paths',
+      remove: 'Delete a group',
+    },
+  },
+  nameOf: view => view.name,
+  columns: [...groupColumns, namespaceColumn],
+  parts: [
+    tableOf('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
+    tableOf('Held paths', (view: GroupView) => view.held, heldColumns),
+    tableBelow('Nodes', 'nodes', groupNodeColumns),
+    tableBelow('Revisions', 'revisions', revisionColumns, { newest: true }),
+  ],
+})
+
+function repeatedSets(sets: readonly string[]): readonly Problem[] {
+  return sets.flatMap((path, index) =>
+    sets.indexOf(path) === index
+      ? []
+      : [
+          {
+            pointer: pointerOf(['spec', 'sets', index]),
+            message: 'duplicate path: list each path only once',
+          },
+        ],
+  )
+}
+
+function lonelyNamespace({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
+  if (nodesOf === undefined || nodes !== undefined) return []
+  return [{ pointer: '/spec/nodesOf', message: 'requires spec.nodes with the labels to select' }]
+}
+
+function reasonsOf({ reason, rollout, frozen }: GroupView): readonly { readonly reason: string }[] {
+  const reasons = new Set([reason, rollout?.reason, rollout?.waitsFor, frozen])
+  return [...reasons].flatMap(one => (one === undefined || one === '' ? [] : [{ reason: one }]))
+}

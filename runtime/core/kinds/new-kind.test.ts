@@ -1,0 +1,148 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import test, { type ExecutionContext } from 'ava'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { startCentral } from '../../server/central/start-central.ts'
+import { createKonor } from '../../../simulations/commands/konor.ts'
+import { array, closed, text } from '../manifest/json-schema.ts'
+import { nameSchema } from '../manifest/schemas.ts'
+import { noFaults } from '../../lib/ports/fault-points.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { KINDS } from './kinds.ts'
+import { plainKind } from './plain-kind.ts'
+
+// Two kinds that the product does not have. This file is all that there is of them.
+
+const crew = plainKind<{ readonly members: readonly string[] }>({
+  kind: 'Crew',
+  plural: 'crews',
+  namedBy: 'name',
+  spec: closed({ members: array(nameSchema) }, { motto: text() }),
+  columns: [{ title: 'MEMBERS', cell: ({ members }) => members.join(',') }],
+})
+
+const berth = plainKind<{ readonly crew: string }>({
+  kind: 'Berth',
+  plural: 'berths',
+  namedBy: 'path',
+  spec: closed({ crew: nameSchema }),
+  columns: [{ title: 'CREW', cell: ({ crew }) => crew }],
+  references: [{ at: 'crew', kind: 'crew', needs: 'viewer' }],
+})
+
+const kinds = [...KINDS, crew, berth]
+
+const MANIFEST = `apiVersion: konorkestra/v1
+kind: Berth
+metadata: { path: /harbour/north }
+spec: { crew: night }
+---
+apiVersion: konorkestra/v1
+kind: Crew
+metadata: { name: night, labels: { shift: late } }
+spec: { members: [ana, bo] }
+`
+
+async function central(t: ExecutionContext, dataDir: string) {
+  const running = await startCentral({
+    dataDir,
+    http: '127.0.0.1:0',
+    link: '127.0.0.1:0',
+    gossip: '127.0.0.1:0',
+    version: '0.0.0-test',
+    kinds,
+    clock: nodeClock,
+    random: nodeRandom,
+    logger: silentLogger,
+    faults: noFaults,
+  })
+  t.teardown(() => running.close())
+  const key = readFileSync(running.adminKeyFile, 'utf8').trim()
+  const api = async (method: string, path: string, headers: Readonly<Record<string, string>> = {}) => {
+    const url = `${running.httpUrl}/api/v1/${path}`
+    const response = await fetch(url, { method, headers: { 'x-api-key': key, ...headers } })
+    return { status: response.status, body: JSON.parse(await response.text()) }
+  }
+  const konor = (...args: readonly string[]): Promise<string> =>
+    spoken(args, ['--url', running.httpUrl, '--api-key-file', running.adminKeyFile])
+  return { ...running, api, konor }
+}
+
+/** What `konor` with these kinds says on standard output. */
+async function spoken(args: readonly string[], connection: readonly string[]): Promise<string> {
+  const { write } = process.stdout
+  let said = ''
+  process.stdout.write = (chunk: string | Uint8Array): boolean => {
+    said += String(chunk)
+    return true
+  }
+  try {
+    await createKonor(kinds).parseAsync(['node', 'konor', ...connection, ...args])
+  } finally {
+    process.stdout.write = write
+  }
+  return said
+}
+
+test.serial('a kind of one file goes from its manifest to every surface, and outlives a restart', async t => {
+  const home = tempDir(t)
+  const file = join(home, 'crews.yaml')
+  writeFileSync(file, MANIFEST)
+  const first = await central(t, join(home, 'data'))
+  const plan = JSON.parse(await first.konor('plan', '-f', file, '-o', 'json'))
+  t.deepEqual(
+    plan.plan.documents.map(({ address }: { address: string }) => address),
+    ['berth/harbour/north', 'crew/night'],
+  )
+  t.regex(await first.konor('apply', '-f', file, '--plan', plan.digest, '--wait'), /succeeded/)
+  t.is(await first.konor('diff', '-f', file), 'no changes\n')
+  writeFileSync(file, MANIFEST.replace('[ana, bo]', '[ana]'))
+  await first.konor('apply', '-f', file, '--wait')
+  await first.close()
+
+  const { api, konor } = await central(t, join(home, 'data'))
+  const night = { name: 'night', members: ['ana'], labels: { shift: 'late' }, version: 2, by: 'key/admin' }
+  t.like((await api('GET', 'crews/night')).body, night)
+  t.like((await api('GET', 'crews')).body, { items: [night], next: null })
+  t.like((await api('GET', 'berths/harbour/north')).body, { path: '/harbour/north', crew: 'night' })
+  const { paths, components } = (await api('GET', 'openapi.json')).body
+  t.deepEqual(Object.keys(paths['/api/v1/crews/{name}']), ['get', 'delete'])
+  t.like(components.schemas.Crew.properties, { members: { type: 'array' }, version: { type: 'integer' } })
+
+  t.regex(await konor('get', 'crews'), /^NAME +MEMBERS +VERSION +UPDATED\nnight +ana +2 /)
+  t.is(await konor('get', 'berths', '-o', 'name'), 'berth/harbour/north\n')
+  for (const [index, args] of [['crews'], ['berths'], ['berth', '/harbour/north']].entries()) {
+    const printed = join(home, `printed-${index}.yaml`)
+    writeFileSync(printed, await konor('get', ...args, '-o', 'yaml'))
+    t.is(await konor('diff', '-f', printed), 'no changes\n', 'what is printed can be declared')
+  }
+  t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nmembers:\n {2}- ana\n/)
+  t.regex(await konor('get', 'actors', '-o', 'name'), /^actor\/crew\/night$/m)
+  t.regex(await konor('completion', 'bash'), /'get'\) offered='configsets .*crews berths/)
+  const { items } = (await api('GET', 'audit?resource=berth/harbour/north')).body
+  t.like(items[0], { action: 'apply', detail: { documents: [{ before: 0, after: 1 }, { before: 0 }] } })
+})
+
+test.serial('deleting compares and sets, and spares what is referred to', async t => {
+  const home = tempDir(t)
+  const file = join(home, 'crews.yaml')
+  writeFileSync(file, MANIFEST)
+  const { api, konor } = await central(t, join(home, 'data'))
+  const alone = MANIFEST.slice(0, MANIFEST.indexOf('---'))
+  writeFileSync(join(home, 'alone.yaml'), alone)
+  await t.throwsAsync(konor('apply', '-f', join(home, 'alone.yaml')), {
+    message: /crew\/night.*does not exist/s,
+  })
+  await konor('apply', '-f', file, '--wait')
+  t.like(await api('DELETE', 'crews/night'), { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })
+  await konor('delete', 'berth', '/harbour/north', '--wait')
+  t.is((await api('DELETE', 'crews/night', { 'if-match': '"7"' })).status, 412)
+  t.is((await api('DELETE', 'crews/night', { 'if-match': '"1"', prefer: 'wait=20' })).status, 200)
+  t.is((await api('GET', 'crews/night')).status, 404)
+  t.deepEqual((await api('GET', 'crews')).body.items, [])
+  await konor('apply', '-f', file, '--wait')
+  t.is((await api('GET', 'crews/night')).body.version, 3)
+})

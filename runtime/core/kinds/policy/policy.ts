@@ -1,0 +1,232 @@
+import { builtInPolicies } from '../../../../policies/built-in.ts'
+import { checkMachine } from '../../../../policies/kit/check-machine.ts'
+import type { PolicyMachine } from '../../../../policies/kit/policy-chart.ts'
+import { plainMachine } from '../../../../policies/kit/plain-machine.ts'
+import type { PolicyDefinition, Scenario } from '../../../../policies/vocabulary/policy-definition.ts'
+import type { PolicyView } from '../../contract/views.ts'
+import type { Checks, DocumentText } from '../../manifest/document-kind.ts'
+import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  closed,
+  digest,
+  integer,
+  mapOf,
+  object,
+  oneOf,
+  text,
+} from '../../manifest/json-schema.ts'
+import type { PolicyDocument } from '../../manifest/manifest-document.ts'
+import { hintFor } from '../../manifest/nearest-name.ts'
+import type { Problem } from '../../manifest/problems.ts'
+import { nameSchema } from '../../manifest/schemas.ts'
+import { defineKind, type Kind } from '../kind.ts'
+import { dataOf } from '../part.ts'
+import { fromSource, namespaceColumn, owningNamespace, sourceColumn } from '../plain-kind.ts'
+
+const verdict = oneOf('proved', 'refuted', 'bounded')
+const scenes = {
+  ...array(
+    object({
+      states: array(text('the path of an active state of the policy')),
+      nodes: array(
+        object({ node: text(), is: oneOf('waiting', 'offered', 'staged', 'applied', 'rejected', 'offline') }),
+      ),
+    }),
+  ),
+  description: 'the state after each step of the trace that changes something',
+}
+const played = array(
+  object({ name: text(), passed: boolean, story: array(text()), scenes }, { problem: text() }),
+)
+const promises = array(
+  object(
+    { name: text(), verdict },
+    { means: text('a description of the guarantee'), counterExample: array(text()), scenes },
+  ),
+)
+
+const bounded = text('what the policy check did not cover')
+const warnings = array(
+  object({ message: text('a likely mistake in the policy') }, { story: array(text()), scenes }),
+)
+
+const sentences = { anyOf: [{ type: 'string' }, array(text())] }
+
+/** Central plays scenarios when a policy is declared: so many beside one, of so many nodes. */
+const SCENARIOS_MAX = 100
+const SCENARIO_NODES_MAX = 1_000
+
+/** What its author expects of a policy, in sentences: see the guide on policies. */
+const scenario = closed({
+  name: text(),
+  given: {
+    anyOf: [
+      { type: 'integer', minimum: 0, maximum: SCENARIO_NODES_MAX },
+      { ...array(mapOf(text())), maxItems: SCENARIO_NODES_MAX },
+    ],
+  },
+  steps: array(closed({}, { when: sentences, then: sentences })),
+})
+
+const components = {
+  Policy: object(
+    {
+      name: text(),
+      uses: text(),
+      with: mapOf(anyValue),
+      digest,
+      machine: anyValue,
+      builtIn: boolean,
+    },
+    {
+      unverified: text('the reason for using the policy although it failed its check'),
+      bounded,
+      source: fromSource,
+      namespace: owningNamespace,
+      summary: text('a description of a built-in policy'),
+      options: { ...mapOf(anyValue), description: 'the JSON Schema of `with`, for a built-in policy' },
+    },
+  ),
+  PolicyVerdict: object({
+    verdict,
+    promises,
+    policies: array(
+      object(
+        { policy: text(), verdict, promises, moments: integer },
+        { bounded, warnings, scenarios: played },
+      ),
+    ),
+  }),
+}
+
+const specSchema = closed(
+  {},
+  {
+    uses: nameSchema,
+    with: { type: 'object' },
+    machine: { type: 'object', description: 'a custom statechart, as an alternative to `uses`' },
+    unverified: {
+      ...text('the reason for using the policy although it fails its check'),
+      minLength: 1,
+      maxLength: 1_000,
+    },
+    scenarios: { ...array(scenario), maxItems: SCENARIOS_MAX },
+  },
+)
+
+/** A name for one of the policies in `known`, with options, or a machine of the author's own. */
+export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>): Kind {
+  return defineKind<PolicyView>({
+    kind: 'Policy',
+    singular: 'policy',
+    plural: 'policies',
+    namedBy: 'name',
+    isOwnable: true,
+    spec: specSchema,
+    read: ({ name, labels, spec, origin }: DocumentText<PolicySpec>) => ({
+      kind: 'Policy',
+      name,
+      labels,
+      uses: spec.uses ?? (spec.machine === undefined ? '' : 'machine'),
+      with: spec.with ?? {},
+      ...(spec.machine === undefined ? {} : { machine: plainMachine({ ...spec.machine }, spec.with ?? {}) }),
+      ...(spec.unverified === undefined ? {} : { unverified: spec.unverified }),
+      ...(spec.scenarios === undefined ? {} : { scenarios: spec.scenarios }),
+      origin,
+    }),
+    check: (document: PolicyDocument, checks, { spec }: DocumentText<PolicySpec>) =>
+      // Problems are told of the machine as it was written, where they have a line.
+      checkPolicy({ ...document, ...(spec.machine && { machine: spec.machine }) }, known, checks),
+    components,
+    routes: {
+      list: (control, page) => control.policies(page),
+      one: (control, name) => control.policy(name),
+      summaries: {
+        list: 'List built-in and custom policies',
+        one: 'Get a policy with its statechart',
+        remove: 'Delete a custom policy',
+      },
+    },
+    nameOf: policy => policy.name,
+    columns: [
+      { title: 'NAME', cell: policy => policy.name },
+      { title: 'USES', cell: policy => policy.uses },
+      { title: 'BUILT-IN', cell: policy => policy.builtIn },
+      { title: 'WITH', cell: policy => JSON.stringify(policy.with) },
+      {
+        title: 'VERIFICATION',
+        cell: policy => (policy.unverified ? 'unverified' : policy.bounded ? 'bounded' : ''),
+      },
+      { title: 'DIGEST', cell: policy => policy.digest, wide: true },
+      sourceColumn,
+      namespaceColumn,
+    ],
+    parts: [dataOf('Machine', (policy: PolicyView) => policy.machine)],
+  })
+}
+
+export const policy = policyKind(builtInPolicies)
+
+interface PolicySpec extends Partial<Pick<PolicyDocument, 'uses' | 'with' | 'machine' | 'unverified'>> {
+  readonly scenarios?: readonly Scenario[]
+}
+
+/** The schema of option `then` has proved its shape. */
+interface Use {
+  readonly uses: string
+  readonly with?: PolicyDocument['with']
+}
+
+function checkPolicy(
+  document: PolicyDocument,
+  known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>,
+  checks: Checks,
+): readonly Problem[] {
+  const { name, uses, machine, with: options } = document
+  if (known.has(name)) {
+    return [{ pointer: '/metadata/name', message: 'this name is reserved for a built-in policy' }]
+  }
+  if (machine !== undefined) return checkOwn(document, machine, checks)
+  if (uses === '') return [{ pointer: '/spec', message: 'expected `uses` or a custom `machine`' }]
+  return checkUse({ uses, with: options }, [], known, checks)
+}
+
+/** A built-in policy with its options, and so the one that option `then` describes in place. */
+function checkUse(
+  { uses, with: options = {} }: Use,
+  at: readonly Step[],
+  known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>,
+  checks: Checks,
+): readonly Problem[] {
+  const used = known.get(uses)
+  if (used === undefined) {
+    const names = [...known.keys()]
+    const message = `unknown policy; expected one of ${names.join(', ')}${hintFor(uses, names)}`
+    return [problemAt([...at, 'uses'], message)]
+  }
+  const within = [...at, 'with']
+  const misfits = checks.fits(used.options, options, pointerOf(['spec', ...within]))
+  if (misfits.length > 0) return misfits
+  const wrong = (used.check?.(options) ?? []).map(one => problemAt([...within, ...one.at], one.message))
+  if (wrong.length > 0) return wrong
+  const { then } = options
+  const follows =
+    typeof then === 'object' ? checkUse(then as unknown as Use, [...within, 'then'], known, checks) : []
+  return follows.length > 0 ? follows : checks.json(options, ['spec', ...within])
+}
+
+function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
+  if (uses !== 'machine')
+    return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
+  const wrong = checkMachine(machine, options).map(({ at, message, said = '', known = [] }) =>
+    problemAt(['machine', ...at], `${message}${hintFor(said, known)}`),
+  )
+  return wrong.length > 0 ? wrong : checks.json(options, ['spec', 'with'])
+}
+
+function problemAt(steps: readonly Step[], message: string): Problem {
+  return { pointer: pointerOf(['spec', ...steps]), message }
+}

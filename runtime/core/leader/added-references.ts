@@ -1,0 +1,68 @@
+// The references that a job adds. One that a document already has was authorized when it was added.
+
+import { addressNamed, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import { checksNamedBy } from '../../../policies/kit/check-options.ts'
+import { namedBy } from '../../../policies/resolve-policy.ts'
+import { hiddenAt, kept } from '../governance/reader.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import {
+  addressOfDocument,
+  type GroupDocument,
+  type ManifestDocument,
+  type PolicyDocument,
+} from '../manifest/manifest-document.ts'
+import { type Reference, referencesOf } from '../manifest/references.ts'
+import { declaredDocument } from './documents-to-changes.ts'
+import { declaredPolicy, groupNamed } from './lookups.ts'
+import type { AddedReference } from './commands/declare-body.ts'
+
+export function addedReferences(view: StateView, documents: readonly ManifestDocument[]): AddedReference[] {
+  return documents.flatMap(document => {
+    const [before, after] = beforeAndAfter(view, document)
+    const known = new Set(before.map(({ to }) => to))
+    const added = new Map(after.filter(({ to }) => !known.has(to)).map(one => [one.to, one]))
+    return [...added.values()].map(one => ({ from: addressOfDocument(document), ...one }))
+  })
+}
+
+/** Drafts and previews for readers declare nothing, so their authors only have to see the Rules and Schemas named. */
+export function refuseHidden(view: StateView, principal: string, references: readonly Reference[]): void {
+  const hidden = references.find(
+    ({ to }) => ['rule', 'schema'].includes(kindOf(to)) && hiddenAt(view, principal, `/${restOf(to)}`),
+  )
+  if (hidden !== undefined) throw kept(hidden.to)
+}
+
+function beforeAndAfter(
+  view: StateView,
+  document: ManifestDocument,
+): readonly [readonly Reference[], readonly Reference[]] {
+  switch (document.kind) {
+    case 'ConfigSet':
+      return [[], []]
+    case 'Group':
+      return [ofGroup(groupNamed(view, document.name)), ofGroup(document)]
+    case 'Policy':
+      return [ofPolicy(declaredPolicy(view, document.name)), ofPolicy(document)]
+    case 'Plain': {
+      const { references, of: kind, name, spec } = document
+      return [
+        referencesOf(references, declaredDocument(view, kind, name)?.spec),
+        referencesOf(references, spec),
+      ]
+    }
+  }
+}
+
+function ofGroup(group: Pick<GroupDocument, 'sets' | 'policy'> | undefined): readonly Reference[] {
+  if (group === undefined) return []
+  const layers = group.sets.map<Reference>(path => ({ to: configSetAddress(path), needs: 'publisher' }))
+  return [...layers, { to: policyAddress(group.policy), needs: 'viewer' }]
+}
+
+function ofPolicy(policy: Pick<PolicyDocument, 'with'> | undefined): readonly Reference[] {
+  if (policy === undefined) return []
+  const checks = checksNamedBy(policy.with).map(name => addressNamed('check', name))
+  return [...namedBy(policy.with).map(policyAddress), ...checks].map(to => ({ to, needs: 'viewer' }))
+}

@@ -1,0 +1,96 @@
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+
+/** Bytes of blobs kept in memory: heads and bundles that the next change is likely to need. */
+export const BLOB_CACHE_BYTES_MAX = 64 * 1024 * 1024
+
+type ReadBlob = (digest: Digest) => Promise<Uint8Array | undefined>
+
+/** The blobs used last, by digest, bounded by their bytes. Reads that are under way are shared. */
+export class BlobCache {
+  readonly #blobs = new Map<Digest, Uint8Array>()
+  readonly #loading = new Map<Digest, Promise<Uint8Array | undefined>>()
+  #bytes = 0
+
+  get(digest: Digest): Uint8Array | undefined {
+    const bytes = this.#blobs.get(digest)
+    if (bytes !== undefined) {
+      this.#blobs.delete(digest)
+      this.#blobs.set(digest, bytes)
+    }
+    return bytes
+  }
+
+  /** The blob from memory, or from `read`; undefined when `read` has none. */
+  async load(digest: Digest, read: ReadBlob): Promise<Uint8Array | undefined> {
+    return this.get(digest) ?? this.#loading.get(digest) ?? this.#start(digest, read)
+  }
+
+  set(digest: Digest, bytes: Uint8Array): void {
+    if (this.#blobs.has(digest)) return
+    this.#blobs.set(digest, bytes)
+    this.#bytes += bytes.length
+    for (const [oldest, held] of this.#blobs) {
+      // What was just put in stays, however large: the caller is about to use it.
+      if (this.#bytes <= BLOB_CACHE_BYTES_MAX || oldest === digest) break
+      this.#blobs.delete(oldest)
+      this.#bytes -= held.length
+    }
+  }
+
+  #start(digest: Digest, read: ReadBlob): Promise<Uint8Array | undefined> {
+    const loading = read(digest)
+      .then(bytes => {
+        if (bytes !== undefined) this.set(digest, bytes)
+        return bytes
+      })
+      .finally(() => this.#loading.delete(digest))
+    this.#loading.set(digest, loading)
+    return loading
+  }
+}
+
+/** Bytes of stored entries that one change may be made from: several times what it may write. */
+export const NEEDED_BYTES_MAX = 256 * 1024 * 1024
+
+/**
+ * The blobs that one change was found to need. They stay until it is made: a cache would let the first go for the last,
+ * and the change would ask for them without end.
+ */
+export class NeededBlobs {
+  readonly #blobs = new Map<Digest, Uint8Array>()
+  readonly #read: (digest: Digest) => Promise<Uint8Array | undefined>
+  #bytes = 0
+
+  constructor(read: (digest: Digest) => Promise<Uint8Array | undefined>) {
+    this.#read = read
+  }
+
+  get(digest: Digest): Uint8Array | undefined {
+    return this.#blobs.get(digest)
+  }
+
+  /** `KONOR_JOURNAL_CORRUPT` when one is gone, `KONOR_JOURNAL_TOO_LARGE` past the bound, or what the journal throws. */
+  async load(digests: readonly Digest[]): Promise<void> {
+    for (const digest of digests) {
+      if (this.#blobs.has(digest)) continue
+      const bytes = await this.#read(digest)
+      if (bytes === undefined) throw gone(digest)
+      this.#bytes += bytes.length
+      if (this.#bytes > NEEDED_BYTES_MAX) throw tooMuch()
+      this.#blobs.set(digest, bytes)
+    }
+  }
+}
+
+function gone(digest: Digest): KonorError {
+  const message = `blob ${digest} is missing from the journal`
+  return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { digest } })
+}
+
+function tooMuch(): KonorError {
+  const message = `this change reads more than ${NEEDED_BYTES_MAX} bytes of stored entries: split it into smaller changes`
+  return new KonorError('KONOR_JOURNAL_TOO_LARGE', message, {
+    details: { bound: 'NEEDED_BYTES_MAX', max: NEEDED_BYTES_MAX },
+  })
+}

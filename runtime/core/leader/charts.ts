@@ -1,0 +1,71 @@
+import { alertChart } from '../../../actors/alert/chart.ts'
+import { callerChart } from '../../../actors/caller/chart.ts'
+import { clusterChart } from '../../../actors/cluster/chart.ts'
+import { configSetChart } from '../../../actors/configset/chart.ts'
+import { documentChart } from '../../../actors/document/chart.ts'
+import { groupChart } from '../../../actors/group/chart.ts'
+import { identityChart } from '../../../actors/identity/chart.ts'
+import { jobChart } from '../../../actors/job/chart.ts'
+import { keyChart } from '../../../actors/key/chart.ts'
+import { keyringChart } from '../../../actors/keyring/chart.ts'
+import { lockChart } from '../../../actors/lock/chart.ts'
+import { nodeChart } from '../../../actors/node/chart.ts'
+import { noticeChart } from '../../../actors/notice/chart.ts'
+import { personChart } from '../../../actors/person/chart.ts'
+import { policyChart } from '../../../actors/policy/chart.ts'
+import { requestChart } from '../../../actors/request/chart.ts'
+import { receiptChart, timedReceiptChart } from '../../../actors/receipt/chart.ts'
+import { receiverChart } from '../../../actors/receiver/chart.ts'
+import { rolloutChart } from '../../../actors/rollout/chart.ts'
+import { stackChart } from '../../../actors/stack/chart.ts'
+import { subscriptionChart } from '../../../actors/subscription/chart.ts'
+import { tokenChart } from '../../../actors/token/chart.ts'
+import { turnChart } from '../../../actors/turn/chart.ts'
+import { upgradeChart } from '../../../actors/upgrade/chart.ts'
+import type { AnyChart } from '../../../actors/vocabulary/chart.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
+import { earlierPolicies } from '../../../policies/earlier-versions.ts'
+import { ownChartNamed, policyChartOf } from '../../../policies/kit/policy-chart.ts'
+import { type ChartRegistry, createChartRegistry } from '../kernel/machine.ts'
+
+/** Every chart of every version that a journal may hold actors of. */
+export const charts: readonly AnyChart[] = [
+  alertChart,
+  callerChart,
+  clusterChart,
+  configSetChart,
+  documentChart,
+  groupChart,
+  identityChart,
+  jobChart,
+  keyChart,
+  keyringChart,
+  lockChart,
+  nodeChart,
+  noticeChart,
+  personChart,
+  policyChart,
+  requestChart,
+  timedReceiptChart,
+  receiptChart,
+  receiverChart,
+  rolloutChart,
+  stackChart,
+  subscriptionChart,
+  tokenChart,
+  turnChart,
+  upgradeChart,
+  ...[...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf),
+]
+
+let compiled: ChartRegistry | undefined
+
+/**
+ * The machines of every chart, compiled when they are first asked for, one set for a whole process. A machine is a pure
+ * function and keeps nothing of the actors that it steps, so every kernel may have the same ones; compiling them costs
+ * as much as folding a hundred records.
+ */
+export function sharedMachines(): ChartRegistry {
+  compiled ??= createChartRegistry(charts, { chartNamed: ownChartNamed })
+  return compiled
+}

@@ -1,0 +1,181 @@
+// Approvals cover what a group runs: its values, its selector and its policy, whichever document is edited.
+
+import { type Address, addressNamed, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { groupAddress, policyAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
+import { hasOwnership, ownerOf } from '../../governance/access.ts'
+import {
+  approvalsIn,
+  type Namespace,
+  namespacesOf,
+  needsApprovalToGoBack,
+} from '../../governance/namespaces.ts'
+import type { Person } from '../../governance/person.ts'
+import type { NamespaceSpec } from '../../governance/vocabulary.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../lookups.ts'
+import { changesPolicy, type DeclareBody, type PlacedOrder, ROLLBACK_ACTION } from './declare-body.ts'
+import { changesWhatRuns, wasPublished } from './group-changes.ts'
+import { nodesIn } from './in-use.ts'
+import { checkPaths, firstOf } from './role-checks.ts'
+
+type Refused = InputRefusal | undefined
+type Changes = Pick<DeclareBody, 'sets' | 'groups' | 'policies' | 'documents' | 'references'>
+
+/** The path of a Namespace that asks for approvals, with one of its groups or documents that a change reaches. */
+type Affected = ReadonlyMap<string, Address>
+
+/** The Namespaces that have to approve these changes, because of what they own or what their groups run. */
+export function affectedBy(view: StateView, changes: Changes): Affected {
+  const { sets, groups, documents = [], references = [] } = changes
+  const policies = changes.policies.filter(policy => changesPolicy(view, policy)).map(({ name }) => name)
+  const checks = documents.filter(({ kind }) => kind === 'check').map(({ name }) => name)
+  const users = usersOfPolicies(view, [...policies, ...policiesNaming(view, checks)])
+  const respecified = groups.filter(group => changesWhatRuns(groupNamed(view, group.name), group))
+  const reached = new Set([
+    ...sets.flatMap(({ path }) => groupsLayering(view, path).map(({ name }) => name)),
+    ...respecified.map(({ name }) => name),
+    ...users.groups,
+    // Runners execute the code of the offers that name them.
+    ...references.flatMap(({ to, needs }) =>
+      needs === 'control' && kindOf(to) === 'group' ? restOf(to) : [],
+    ),
+  ])
+  const owned = [
+    ...policies.map(policyAddress),
+    ...users.offers.map(name => addressNamed('offer', name)),
+    ...documents.map(({ kind, name }) => addressNamed(kind, name)),
+  ]
+  return protecting(view, [
+    ...[...reached].map(name => [groupAddress(name), pathsOfGroup(view, name)] as const),
+    ...respecified.map(({ name, sets, namespace }) => [groupAddress(name), [...sets, namespace]] as const),
+    ...owned.map(address => [address, [ownerOf(view, address)]] as const),
+    // A new Policy or Check changes nothing until something uses it. A new Offer can be ordered at once.
+    ...documents
+      .filter(({ kind }) => kind === 'offer')
+      .map(({ name, declare }) => [addressNamed('offer', name), [declare?.namespace]] as const),
+  ])
+}
+
+function pathsOfGroup(view: StateView, name: string): readonly (string | undefined)[] {
+  const group = groupNamed(view, name)
+  return group === undefined ? [] : [group.namespace, ...pathsOf(group)]
+}
+
+function policiesNaming(view: StateView, checks: readonly string[]): readonly string[] {
+  if (checks.length === 0) return []
+  const declared = view.list('policy').flatMap(record => (isDone(record) ? [] : contextOf(record)))
+  return declared
+    .filter(one => checksNamedBy(one.with).some(name => checks.includes(name)))
+    .map(one => one.name)
+}
+
+function protecting(
+  view: StateView,
+  subjects: readonly (readonly [Address, readonly (string | undefined)[]])[],
+): Affected {
+  const affected = new Map<string, Address>()
+  const seen = new Set<string>()
+  for (const [subject, paths] of subjects)
+    for (const path of paths) {
+      if (path === undefined || seen.has(path)) continue
+      seen.add(path)
+      const namespaces = namespacesOf(view, path)
+      if (namespaces[0] !== undefined && approvalsIn(namespaces) > 0)
+        affected.set(namespaces[0].path, subject)
+    }
+  return affected
+}
+
+/** Operators are exempt from all of these rules, because they can change the Namespaces that ask for approvals. */
+function isExempt(view: StateView, person: Person): boolean {
+  return person.isOperator || !hasOwnership(view)
+}
+
+/** Refuses a direct change that has to be a request. `whyNotPublish` counts the approvals of a request. */
+export function checkApprovals(view: StateView, person: Person, body: DeclareBody): Refused {
+  if (isExempt(view, person) || body.request !== undefined) return undefined
+  const isUndo =
+    body.action === ROLLBACK_ACTION &&
+    body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest))
+  const how = howToProceed(body)
+  return (
+    firstOf([...affectedBy(view, body)], ([path, subject]) => {
+      const isInstant = isUndo && !needsApprovalToGoBack(namespacesOf(view, path))
+      if (isInstant && checkPaths(view, person, [path]) === undefined) return undefined
+      return requestNeeded(view, path, `this changes ${subject}`, how)
+    }) ??
+    firstOf(body.orders ?? [], order => checkOutputs(view, order)) ??
+    checkNotLowered(view, body)
+  )
+}
+
+function howToProceed({ sets, documents = [], job }: DeclareBody): string {
+  if (documents.some(({ declare }) => declare === null)) return 'a request cannot delete, so ask an operator'
+  if (sets.some(({ declare }) => declare === null))
+    return 'a request cannot delete, so remove it from its groups by request first, or ask an operator'
+  const [set] = sets
+  return `konor request create ${set !== undefined && job.edits !== undefined ? `${set.path} KEY=VALUE` : '-f FILE'}`
+}
+
+/** Deleting a group takes its configuration from its nodes. */
+export function checkDeletionApproved(view: StateView, person: Person, group: string): Refused {
+  if (isExempt(view, person) || nodesIn(view, group).length === 0) return undefined
+  const [path] = protecting(view, [[groupAddress(group), pathsOfGroup(view, group)]]).keys()
+  const how = 'remove its nodes first, or ask an operator'
+  return path === undefined ? undefined : requestNeeded(view, path, `group ${group} has nodes`, how)
+}
+
+/** A deployment's outputs are values of the groups that layer them, so the same people have to approve its plans. */
+export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Refused {
+  const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
+  const wanted = order.to === 'change' ? (order.spec.for ?? []) : []
+  const groups = [...before, ...wanted, ...groupsLayering(view, path).map(({ name }) => name)]
+  const own = namespacesOf(view, path)
+  const affected = protecting(
+    view,
+    groups.map(name => [groupAddress(name), pathsOfGroup(view, name)]),
+  )
+  return firstOf([...affected], ([at, subject]) => {
+    const theirs = namespacesOf(view, at)
+    const isRelated = own.some(one => one.path === at) || theirs.some(one => one.path === own[0]?.path)
+    if (isRelated && approvalsIn(own) >= approvalsIn(theirs)) return undefined
+    return requestNeeded(
+      view,
+      at,
+      `the outputs of ${path} change ${subject}`,
+      `deploy it below ${at}, or ask an operator`,
+    )
+  })
+}
+
+/** Otherwise an admin could turn approvals off, change a value and turn them on again. */
+function checkNotLowered(view: StateView, { documents = [] }: DeclareBody): Refused {
+  const changes = documents.filter(({ kind }) => kind === 'namespace')
+  const instead = new Map(
+    changes.flatMap(({ name, declare }) =>
+      declare === null ? [] : [[name, declare.spec as NamespaceSpec] as const],
+    ),
+  )
+  return firstOf(changes, ({ name, declare }) => {
+    const before = namespacesOf(view, name)
+    const after = namespacesOf(view, declare === null ? name.slice(0, name.lastIndexOf('/')) : name, instead)
+    if (approvalsIn(after) >= approvalsIn(before) && approvalsToGoBack(after) >= approvalsToGoBack(before))
+      return undefined
+    const message = `this would lower the approvals that changes or rollbacks need at ${name}: only an operator may do that`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } }
+  })
+}
+
+function approvalsToGoBack(namespaces: readonly Namespace[]): number {
+  return needsApprovalToGoBack(namespaces) ? approvalsIn(namespaces) : 0
+}
+
+function requestNeeded(view: StateView, path: string, what: string, how: string): InputRefusal {
+  const approvals = approvalsIn(namespacesOf(view, path))
+  const count = approvals === 1 ? 'an approval' : `${approvals} approvals`
+  const message = `${what}, and ${path} requires ${count} for that: ${how}`
+  return { code: 'KONOR_REQUEST_NEEDED', message, details: { path, approvals } }
+}

@@ -1,0 +1,256 @@
+import type { JobInput } from '../../../../actors/job/context.ts'
+import { addressNamed, configSetAddress, documentAddress } from '../../../../actors/vocabulary/address.ts'
+import {
+  groupAddress,
+  jobAddress,
+  lockAddress,
+  policyAddress,
+  stackAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { type Instruction, spawn, type Stamp, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { hasOwnership } from '../../governance/access.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { declaredPolicy } from '../lookups.ts'
+import { movesOf } from '../selection.ts'
+import {
+  changesPolicy,
+  type DeclareBody,
+  declareDocument,
+  type DocumentChange,
+  type PlacedOrder,
+  type PolicyChange,
+  replacedJobs,
+  rollingGroups,
+  type SetChange,
+  unpackPlan,
+  versionOf,
+} from './declare-body.ts'
+import { remember, settledBefore } from './idempotency.ts'
+import { recordClaims } from './open-groups.ts'
+import {
+  refuseListedSet,
+  refuseNamespaceOfMachines,
+  refuseOnlyNamespace,
+  refuseOwningNamespace,
+} from './in-use.ts'
+import { overQuota } from './quotas.ts'
+import { tellOpenRequests, whyNotPublish } from './requests.ts'
+import { refuse } from './refusals.ts'
+import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
+import { releaseDocuments } from './sources.ts'
+
+/** Jobs that may be under way at once: past it an apply is told to come back. */
+export const JOBS_OPEN_MAX = 10_000
+
+/**
+ * Declares atomically and accepts the job, in one record: every base must still hold, or nothing happens. So
+ * two racing writes cannot both pass, and reading a path gives the new head as soon as the job is accepted.
+ */
+export const declareRoute: Route = (view, input, at, position) => {
+  const body = input.body as unknown as DeclareBody
+  const { documents = [] } = body
+  const audit: Audit = {
+    action: body.action,
+    resource: resourceOf(body),
+    detail: {
+      job: body.job.id,
+      sets: body.sets.map(({ path, base, declare }) => ({
+        path,
+        before: base,
+        after: base + 1,
+        digest: declare?.digest ?? null,
+      })),
+      groups: body.groups.map(({ name }) => name),
+      policies: body.policies.map(({ name }) => name),
+      ...(documents.length === 0 ? {} : { documents: documents.map(auditedDocument) }),
+      ...(body.orders && {
+        orders: body.orders.map(({ path, order: { to, flags, state } }) => ({
+          path,
+          to,
+          ...flags,
+          ...(state && { state: state.digest }),
+        })),
+      }),
+      ...(body.request === undefined ? {} : { request: body.request }),
+    },
+  }
+  const settled = settledBefore(view, input, position)
+  if (settled !== undefined) return settled
+  const refused =
+    whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
+    movedBase(view, body, audit) ??
+    stillUsed(view, body, audit, position.foldVersion) ??
+    refuseOwningNamespace(view, documents, audit) ??
+    overQuota(view, input.by, body, audit) ??
+    tooMany(view, audit)
+  if (refused !== undefined) return refused
+  const moves = movesOf(view, body.groups)
+  const unmoved = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
+  if (unmoved !== undefined) return { refuse: unmoved, audit }
+  return {
+    audit,
+    reply: { job: body.job.id },
+    instructions: [
+      ...body.policies.map(policy => declarePolicy(view, policy, input.by)),
+      ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
+      ...releaseDocuments(view, body),
+      ...body.sets.map(change =>
+        declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
+      ),
+      ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
+      ...recordClaims(view, input.by, body.groups, position.foldVersion),
+      ...moveNodes(view, moves),
+      ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
+      ...remember(view, input, position, { job: body.job.id }),
+      ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
+        ? replace(view, body)
+        : []),
+      ...(body.supersede === true ? takeBack(view, body.job) : []),
+      ...tellOpenRequests(view, body, input.by),
+      ...acceptJob(view, body.job),
+      ...(body.orders ?? []).map(placed => placeOrder(view, placed)),
+    ],
+  }
+}
+
+function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
+  const address = stackAddress(path)
+  const given = order as unknown as CborValue
+  return view.get(address) === undefined
+    ? spawn(address, { path, order: given })
+    : tell(address, { type: 'ORDER', order: given })
+}
+
+/** What waits for its turn, and would only bring values that this job declares anew, is over. */
+function replace(view: StateView, body: DeclareBody): Instruction[] {
+  return replacedJobs(view, body).map(({ address }) => tell(address, { type: 'REPLACED', by: body.job.id }))
+}
+
+/** What is being rolled out goes back, so that the job need not wait for its end. */
+function takeBack(view: StateView, { id, groups }: JobInput): Instruction[] {
+  return rollingGroups(view, groups).map(name =>
+    tell(groupAddress(name), { type: 'UNDO', reason: `superseded by job ${id}` }),
+  )
+}
+
+/** A job and the locks that it will ask for. */
+export function acceptJob(view: StateView, job: JobInput): Instruction[] {
+  return [
+    ...job.locks
+      .filter(resource => view.get(lockAddress(resource)) === undefined)
+      .map(resource => spawn(lockAddress(resource), { resource })),
+    spawn(jobAddress(job.id), { ...job, plan: job.plan && unpackPlan(job.plan) } as unknown as CborValue),
+  ]
+}
+
+export function tooMany(view: StateView, audit: Audit): Routed | undefined {
+  if (view.count('job') - view.ended('job').length < JOBS_OPEN_MAX) return undefined
+  return refuse(
+    'KONOR_ENGINE_QUEUE_FULL',
+    `the limit of ${JOBS_OPEN_MAX} open jobs is reached: wait for some to finish`,
+    { bound: 'JOBS_OPEN_MAX', max: JOBS_OPEN_MAX },
+    audit,
+  )
+}
+
+function movedBase(view: StateView, body: DeclareBody, audit: Audit): Routed | undefined {
+  const sets = body.sets.map(({ path, base }) => {
+    const record = view.get(configSetAddress(path))
+    return { path, base, head: record === undefined ? 0 : contextOf(record).head.version }
+  })
+  const documents = (body.documents ?? []).map(({ kind, name, base }) => {
+    const path = documentAddress(kind, name)
+    return { path, base, head: versionOf(view, path) }
+  })
+  const moved = [...sets, ...documents].find(({ base, head }) => base !== head)
+  if (moved === undefined) return undefined
+  const { path, base, head } = moved
+  const details = { path, expected: base, found: head }
+  return refuse('KONOR_ENGINE_VERSION_MOVED', `${path} is at version ${head}, not ${base}`, details, audit)
+}
+
+function stillUsed(
+  view: StateView,
+  body: DeclareBody,
+  audit: Audit,
+  foldVersion: number,
+): Routed | undefined {
+  const { sets, documents = [], onlyUnused } = body
+  if (onlyUnused !== true) return undefined
+  const set = sets.find(({ declare }) => declare === null)
+  const namespace =
+    foldVersion < SINCE.onlyNamespaceStays
+      ? undefined
+      : documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
+  return (
+    (set && refuseListedSet(view, set.path, audit)) ??
+    (namespace && refuseOnlyNamespace(view, namespace.name, audit, foldVersion)) ??
+    (namespace && refuseNamespaceOfMachines(view, namespace.name, audit))
+  )
+}
+
+function auditedDocument({ kind, name, base, declare }: DocumentChange) {
+  const digest = declare?.digest ?? null
+  return { address: documentAddress(kind, name), before: base, after: base + 1, digest }
+}
+
+function declarePolicy(view: StateView, policy: PolicyChange, by: string): Instruction {
+  const address = policyAddress(policy.name)
+  const before = declaredPolicy(view, policy.name)
+  if (before === undefined) return spawn(address, { ...policy, by })
+  // Anybody may repeat a policy. That must not make them its author, who may change it.
+  const author = hasOwnership(view) && !changesPolicy(view, policy) ? before.by : by
+  return tell(address, { type: 'DECLARE', ...policy, by: author })
+}
+
+function declareGroup(
+  view: StateView,
+  group: DeclareBody['groups'][number],
+  at: Stamp,
+  foldVersion: number,
+): Instruction {
+  const record = view.get(groupAddress(group.name))
+  if (record !== undefined && !isDone(record))
+    return tell(groupAddress(group.name), { type: 'RESPEC', ...group })
+  const lastRevision = record === undefined ? 0 : contextOf(record).lastRevision
+  const identity = foldVersion >= SINCE.groupIdentity && { createdSeq: at.seq }
+  return spawn(groupAddress(group.name), { ...group, lastRevision, ...identity })
+}
+
+function authorOf(by: string, { id, message }: DeclareBody['job'], foldVersion: number) {
+  const isKept = message !== undefined && foldVersion >= SINCE.versionsKeepMessage
+  return { by, job: id, ...(isKept && { message }) }
+}
+
+function declareSet(
+  view: StateView,
+  { path, declare }: SetChange,
+  author: ReturnType<typeof authorOf>,
+): Instruction {
+  const address = configSetAddress(path)
+  if (declare === null) return tell(address, { type: 'DELETE', ...author })
+  const body = { ...declare, ...author }
+  return view.get(address) === undefined
+    ? spawn(address, { path, ...body })
+    : tell(address, { type: 'DECLARE', ...body })
+}
+
+function resourceOf({ job, sets, groups, policies, documents, orders, retry }: DeclareBody): string {
+  const [set] = sets
+  if (set !== undefined) return configSetAddress(set.path)
+  const [group] = groups
+  if (group !== undefined) return groupAddress(group.name)
+  const [policy] = policies
+  if (policy !== undefined) return policyAddress(policy.name)
+  const [document] = documents ?? []
+  if (document !== undefined) return documentAddress(document.kind, document.name)
+  const [placed] = orders ?? []
+  if (placed !== undefined) return addressNamed('deployment', placed.path)
+  const [retried] = retry
+  // A change that changes nothing is about nothing but its job.
+  return retried === undefined ? jobAddress(job.id) : groupAddress(retried)
+}

@@ -1,0 +1,28 @@
+import { type Address, kindOf } from '../../../../actors/vocabulary/address.ts'
+import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { isGoverned, ownerOf } from '../../governance/access.ts'
+import { isPerson, personOf } from '../../governance/person.ts'
+import type { Input } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { type Command, COMMANDS } from './commands.ts'
+import { operatorsOnly } from './role-checks.ts'
+
+/**
+ * Applies the access rule of a command to the person who sent it. Undefined means allowed. A cluster that never had a
+ * Namespace has no roles, unless its access mode asks for them.
+ */
+export function gate(
+  view: StateView,
+  { route, by, body }: Input,
+  foldVersion: number = FOLD_VERSION,
+): InputRefusal | undefined {
+  const isOwnedSource = kindOf(by as Address) === 'source' && ownerOf(view, by as Address) !== undefined
+  if (!isGoverned(view) || !(isPerson(by) || isOwnedSource)) return undefined
+  const commands: Readonly<Partial<Record<string, Command>>> = COMMANDS
+  const command = commands[route]
+  // A Source records what it found with a command of the leader's.
+  if (isOwnedSource && route === 'sync') return undefined
+  const rule = command?.scope === 'admin' ? command.authorize : operatorsOnly
+  return rule(view, personOf(view, by), body as never, foldVersion)
+}

@@ -1,0 +1,46 @@
+// Machines that labels select belong to a namespace. Its admins add and remove them; its publishers put groups on them.
+
+import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
+import { isAtLeast, namespacePaths, namespacesOf, roleIn } from '../../governance/namespaces.ts'
+import type { Person } from '../../governance/person.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+
+/** Namespaces that a refusal offers instead. */
+const OFFERED_MAX = 3
+
+/** A machine gets the values of every group that selects it, of any team: so only its owners may add one. */
+export function checkOwnsMachines(view: StateView, person: Person, machines: NodeLabels | undefined) {
+  return machines && check(view, person, machines, 'admin', 'add or remove', '--namespace')
+}
+
+export function checkSelectsMachines(view: StateView, person: Person, selector: NodeLabels | undefined) {
+  return selector && check(view, person, selector, 'publisher', 'select', 'spec.nodesOf:')
+}
+
+/** The labels that tokens bound to a node, which say whose it is; undefined for a node that has none. */
+export function boundTo(view: StateView, node: string): NodeLabels | undefined {
+  return contextAt(view, nodeAddress(node))?.bound
+}
+
+function check(
+  view: StateView,
+  person: Person,
+  { namespace }: NodeLabels,
+  needed: 'admin' | 'publisher',
+  deed: string,
+  option: string,
+): InputRefusal | undefined {
+  const may = (path: string): boolean => isAtLeast(roleIn(namespacesOf(view, path), person), needed)
+  if (person.isOperator || (namespace !== undefined && may(namespace))) return undefined
+  const why =
+    namespace === undefined
+      ? 'the cluster: when Namespaces exist, this requires the root key or an operator'
+      : `${namespace}: this requires the ${needed} role there`
+  const own = namespacePaths(view).filter(may).slice(0, OFFERED_MAX)
+  const instead = own.length === 0 ? '' : `. For your own nodes, use ${option} ${own.join(' or ')}`
+  const message = `${person.principal} may not ${deed} nodes of ${why}${instead}`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path: namespace ?? '/', needed } }
+}

@@ -1,0 +1,66 @@
+// A group is open if any key may add a node to it. These records keep an open group's past from becoming trusted.
+
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { isGoverned } from '../../governance/access.ts'
+import { EVERYONE, memberOf, personOf } from '../../governance/person.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupNamed } from '../lookups.ts'
+import type { DeclareBody } from './declare-body.ts'
+import { checkNewMachines } from './group-rights.ts'
+
+/** Whether a principal has the roles to add a node to a group. */
+export function mayAddNodes(view: StateView, by: string, group: string, foldVersion = FOLD_VERSION): boolean {
+  return checkNewMachines(view, personOf(view, by), group, foldVersion) === undefined
+}
+
+export function isOpenGroup(view: StateView, group: string, foldVersion = FOLD_VERSION): boolean {
+  return mayAddNodes(view, memberOf(EVERYONE), group, foldVersion)
+}
+
+/** Any team can make an open group its own by changing it. The group records when that may have happened. */
+export function recordClaims(
+  view: StateView,
+  by: string,
+  groups: DeclareBody['groups'],
+  foldVersion: number,
+): Instruction[] {
+  if (groups.length === 0 || !isRestricted(view, by, foldVersion)) return []
+  return groups
+    .filter(
+      group => isChanged(groupNamed(view, group.name), group) && isOpenGroup(view, group.name, foldVersion),
+    )
+    .map(({ name }) => tell(groupAddress(name), { type: 'CLAIM' }))
+}
+
+/** Records who added a node to an open group. A later token from an operator or for a closed group clears that. */
+export function recordOpenJoin(
+  view: StateView,
+  { node, group, by }: { readonly node: string; readonly group: string; readonly by: string },
+  foldVersion: number,
+): Instruction[] {
+  const record = view.get(nodeAddress(node))
+  const { openJoins = {} } = record === undefined || isDone(record) ? {} : contextOf(record)
+  const isOpenJoin = isRestricted(view, by, foldVersion) && isOpenGroup(view, group, foldVersion)
+  if (!isOpenJoin && !Object.hasOwn(openJoins, group)) return []
+  const others = Object.entries(openJoins).filter(([name]) => name !== group && groupNamed(view, name))
+  const next = { ...Object.fromEntries(others), ...(isOpenJoin && { [group]: by }) }
+  return [tell(nodeAddress(node), { type: 'OPEN_JOINS', openJoins: next })]
+}
+
+/** Whether roles limit what this principal may do. */
+function isRestricted(view: StateView, by: string, foldVersion: number): boolean {
+  return foldVersion >= SINCE.groupIdentity && isGoverned(view) && !personOf(view, by).isOperator
+}
+
+function isChanged(before: GroupContext | undefined, declared: DeclareBody['groups'][number]): boolean {
+  if (before === undefined) return false
+  const digestAt = (group: object, field: string) =>
+    digestOf((group as Record<string, CborValue>)[field] ?? null)
+  return Object.keys(declared).some(field => digestAt(declared, field) !== digestAt(before, field))
+}

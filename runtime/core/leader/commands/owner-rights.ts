@@ -1,0 +1,105 @@
+// Who may change a Policy, Check, Offer or Source: the publishers of its owning Namespace, if it has one.
+
+import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
+import { type Person, personOf } from '../../governance/person.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { declaredPolicy, usersOfPolicies } from '../lookups.ts'
+import { changesPolicy, type DocumentChange, type PolicyChange } from './declare-body.ts'
+import { checkGroup } from './group-rights.ts'
+import { checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
+
+type Refused = InputRefusal | undefined
+
+/** The owner decides where there is one. Otherwise `unowned` does. */
+function checkOwner(view: StateView, person: Person, address: Address, unowned: () => Refused): Refused {
+  const owner = ownerOf(view, address)
+  return owner === undefined ? unowned() : checkPaths(view, person, [owner])
+}
+
+/** Only a publisher of a Namespace can make it the owner of a document. */
+export function checkNewOwner(view: StateView, person: Person, owner: string | undefined): Refused {
+  return owner === undefined ? undefined : checkPaths(view, person, [owner])
+}
+
+export function checkPolicy(view: StateView, person: Person, policy: PolicyChange): Refused {
+  if (!changesPolicy(view, policy)) return undefined
+  const isNewAndOwned = policy.namespace !== undefined && declaredPolicy(view, policy.name) === undefined
+  return (
+    (isNewAndOwned ? undefined : checkPolicyOwner(view, person, policy.name)) ??
+    checkNewOwner(view, person, policy.namespace)
+  )
+}
+
+export function checkPolicyDeletion(
+  view: StateView,
+  person: Person,
+  { policy }: { readonly policy: string },
+): Refused {
+  return hasOwnership(view) ? checkPolicyOwner(view, person, policy) : undefined
+}
+
+/** Without an owner, a policy belongs to the groups and offers that use it. An unused one belongs to its author. */
+function checkPolicyOwner(view: StateView, person: Person, name: string): Refused {
+  return checkOwner(view, person, policyAddress(name), () => {
+    const { groups, offers } = usersOfPolicies(view, [name])
+    const ofGroups = firstOf(groups, group => checkGroup(view, person, group))
+    if (ofGroups !== undefined || !hasOwnership(view) || person.isOperator) return ofGroups
+    if (groups.length + offers.length > 0) return firstOf(offers, offer => checkOffer(view, person, offer))
+    const author = declaredPolicy(view, name)?.by
+    const isOwn = author === undefined || personOf(view, author).identity === person.identity
+    if (isOwn && !isStrict(view)) return undefined
+    const who = isStrict(view) ? 'an operator' : `${author} or an operator`
+    const message = `policy ${name} has no owner and is unused, so only ${who} may change it: set metadata.namespace to give it an owner`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
+  })
+}
+
+/** An offer is code that runners run with the cloud's keys. */
+export function checkOffer(view: StateView, person: Person, name: string): Refused {
+  const address = addressNamed('offer', name)
+  return checkOwner(view, person, address, () => {
+    const team = contextAt(view, address)?.spec['owner']
+    return typeof team === 'string' && person.teams.has(team) ? undefined : operatorsOnly(view, person)
+  })
+}
+
+/** A Check judges the rollouts of every policy that names it, so one without an owner is for operators. */
+export function checkCheckOrOffer(
+  view: StateView,
+  person: Person,
+  { kind, name, declare }: DocumentChange,
+): Refused {
+  const address = documentAddress(kind, name)
+  const isNew = contextAt(view, address)?.head.deleted !== false
+  if (isNew && declare?.namespace !== undefined) return checkNewOwner(view, person, declare.namespace)
+  const refusal =
+    kind === 'offer'
+      ? checkOffer(view, person, name)
+      : checkOwner(view, person, address, () => operatorsOnly(view, person))
+  return refusal ?? checkNewOwner(view, person, declare?.namespace)
+}
+
+/**
+ * A Source reads files of central, and acts as an admin of its owner. So those admins may delete it and change its
+ * branch and interval, but not its location.
+ */
+export function ownsSourceChange(
+  view: StateView,
+  person: Person,
+  { name, declare }: DocumentChange,
+): boolean {
+  const address = documentAddress('source', name)
+  const owner = ownerOf(view, address)
+  if (owner === undefined || checkPaths(view, person, [owner], 'admin') !== undefined) return false
+  const place = (spec: NonNullable<DocumentChange['declare']>['spec']): string =>
+    digestOf({ ...spec, branch: null, interval: null })
+  return (
+    declare === null ||
+    (declare.namespace === owner && place(declare.spec) === place(contextAt(view, address)?.spec ?? {}))
+  )
+}

@@ -1,0 +1,98 @@
+// The questions that the gate is made of. Each answers with a refusal, or with undefined where it has nothing against.
+
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import {
+  approvalsIn,
+  isAtLeast,
+  type Namespace,
+  namespacesOf,
+  OUTSIDE,
+  roleIn,
+} from '../../governance/namespaces.ts'
+import type { Person } from '../../governance/person.ts'
+import type { Role } from '../../governance/vocabulary.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+
+/** Decides whether a person may send a command with this body. Undefined means allowed. */
+export type AccessRule = (
+  view: StateView,
+  person: Person,
+  body: never,
+  foldVersion: number,
+) => InputRefusal | undefined
+
+/** For a command whose route authorizes the caller itself. Say how where you use it. */
+export function checkedByRoute(): undefined {
+  return undefined
+}
+
+export function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const namespaces = namespacesOf(view, path)
+  return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'editor', path)
+}
+
+export function checkPaths(
+  view: StateView,
+  person: Person,
+  paths: readonly string[],
+  needed: Role = 'publisher',
+): InputRefusal | undefined {
+  return firstOf(paths, path => {
+    const namespaces = namespacesOf(view, path)
+    return namespaces.length === 0 ? undefined : lacks(namespaces, person, needed, path)
+  })
+}
+
+export function operatorsOnly(_: StateView, { principal, isOperator }: Person): InputRefusal | undefined {
+  if (isOperator) return undefined
+  return {
+    code: 'KONOR_ENGINE_DENIED',
+    message: `${principal} may not do this: it affects the whole cluster, so it requires the root key or an operator`,
+    details: { needed: 'admin' },
+  }
+}
+
+/** The refusal of a person who has less than the role that is needed. */
+export function lacks(
+  namespaces: readonly Namespace[],
+  person: Person,
+  needed: Role,
+  path: string,
+): InputRefusal | undefined {
+  const role = roleIn(namespaces, person)
+  if (isAtLeast(role, needed)) return undefined
+  if (namespaces[0] === OUTSIDE) {
+    const message = `${path} is in no Namespace. With strict access only operators may use it, and ${person.principal} is not one`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
+  }
+  const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
+  const has = role === undefined ? 'has no role' : `has the ${role} role`
+  const ask = owner === undefined ? '' : `: ask ${owner}`
+  return {
+    code: 'KONOR_ENGINE_DENIED',
+    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${ask}`,
+    details: { path, needed, role: role ?? null },
+  }
+}
+
+export function needsRequest(namespaces: readonly Namespace[], path: string): InputRefusal | undefined {
+  const approvals = approvalsIn(namespaces)
+  if (approvals === 0) return undefined
+  const of = approvals === 1 ? 'an approval' : `${approvals} approvals`
+  return {
+    code: 'KONOR_REQUEST_NEEDED',
+    message: `a change of ${path} needs ${of}: konor request create ${path} KEY=VALUE`,
+    details: { path, approvals },
+  }
+}
+
+export function firstOf<Item>(
+  items: readonly Item[],
+  check: (item: Item) => InputRefusal | undefined,
+): InputRefusal | undefined {
+  for (const item of items) {
+    const refusal = check(item)
+    if (refusal !== undefined) return refusal
+  }
+  return undefined
+}

@@ -1,0 +1,56 @@
+import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import type { InputRefusal, Stamp } from '../../../../actors/vocabulary/instruction.ts'
+import type { Input, Route } from '../../kernel/input.ts'
+import type { Position, StateView } from '../../kernel/kernel-state.ts'
+import { whyNotCaller } from './caller-status.ts'
+import { type Command, COMMANDS } from './commands.ts'
+import { gate } from './gate.ts'
+import { checkSources } from './sources.ts'
+
+/** The commands as the kernel runs them: each one is authorized before it is applied. */
+export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
+  Object.entries(COMMANDS).map(([name, command]) => [name, authorized(command)]),
+)
+
+function authorized(command: Command): Route {
+  return (view, input, at, position) => {
+    const denied = authorize(command, view, input, at, position)
+    if (denied === undefined) return command.apply(view, input, at, position)
+    const resource = position.foldVersion < SINCE.auditNamesRefused ? CLUSTER : subjectOf(input)
+    return { refuse: denied, audit: { action: input.route, resource, detail: { denied: true } } }
+  }
+}
+
+/** What a refused input wanted to change, as far as it says. */
+function subjectOf({ body }: Input): string {
+  const { sets, group } = (body ?? {}) as {
+    readonly sets?: readonly { readonly path: string }[]
+    readonly group?: string
+  }
+  const [set] = sets ?? []
+  if (set !== undefined) return configSetAddress(set.path)
+  return typeof group === 'string' ? groupAddress(group) : CLUSTER
+}
+
+/** Runs inside the fold, so no other write can come between the check and the change. Undefined means allowed. */
+function authorize(
+  { scope: needed }: Command,
+  view: StateView,
+  input: Input,
+  at: Stamp,
+  { foldVersion }: Pick<Position, 'foldVersion'>,
+): InputRefusal | undefined {
+  const why = whyNotCaller(view, input.by, at.wallMs)
+  if (why !== undefined) {
+    const message = `${input.by} ${why}: nothing was changed`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { needed, route: input.route } }
+  }
+  if (input.scopes.includes(needed)) return gate(view, input, foldVersion) ?? checkSources(view, input)
+  return {
+    code: 'KONOR_ENGINE_DENIED',
+    message: `${input.by} lacks the scope ${needed} that ${input.route} needs`,
+    details: { needed, route: input.route },
+  }
+}

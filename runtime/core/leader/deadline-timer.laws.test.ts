@@ -1,0 +1,66 @@
+import test from 'ava'
+import fc from 'fast-check'
+import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { ActorRecord } from '../kernel/actor-record.ts'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import { DEADLINE_RETRY_MS, DeadlineTimer, JournalClock } from './deadline-timer.ts'
+
+const RUNS = process.env['KONOR_TEST'] === 'full' ? 20_000 : 1_000
+const HOLD_MS = 1_000
+
+/** An actor sets its deadline, moves it or cancels it (`inMs` is undefined); or nothing can be written for a while. */
+const step = fc.record({
+  actor: fc.nat(5),
+  inMs: fc.option(fc.integer({ min: 0, max: 5_000 }), { nil: undefined }),
+  isFull: fc.integer({ min: 0, max: 5 }).map(draw => draw === 0),
+  passMs: fc.integer({ min: 0, max: 2_000 }),
+})
+
+test('whatever is moved, cancelled or refused, a deadline is told when it is due, and not before', t => {
+  let told = 0
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60 }), steps => {
+      const clock = new VirtualClock()
+      const time = new JournalClock(clock, 0)
+      const dueMs = new Map<Address, number>()
+      let isFull = false
+      const timer: DeadlineTimer = new DeadlineTimer({
+        clock,
+        time,
+        holdMs: HOLD_MS,
+        most: 3,
+        onDue: due => {
+          t.true(clock.monotonicMs() >= HOLD_MS, 'it is told before anybody can answer')
+          for (const one of due) {
+            const wantedMs = dueMs.get(one.address)
+            // The fold passes over what was moved or cancelled meanwhile.
+            if (wantedMs === undefined || wantedMs > time.nowMs()) continue
+            if (isFull) timer.retryLater(one)
+            else if (dueMs.delete(one.address)) told++
+          }
+        },
+      })
+      for (const { actor, inMs, isFull: fills, passMs } of steps) {
+        const address = `job/${actor}` as Address
+        isFull = fills
+        if (inMs === undefined) dueMs.delete(address)
+        else {
+          dueMs.set(address, time.nowMs() + inMs)
+          timer.note({
+            address,
+            deadlines: { after: { dueMs: time.nowMs() + inMs } },
+          } as unknown as ActorRecord)
+          timer.arm()
+        }
+        clock.advanceBy(passMs)
+        const late = [...dueMs.values()].filter(one => one < time.nowMs())
+        if (!isFull && passMs > HOLD_MS + DEADLINE_RETRY_MS) t.deepEqual(late, [])
+      }
+      isFull = false
+      clock.advanceBy(10_000)
+      t.is(dueMs.size, 0, 'a deadline has passed, and nobody is told')
+    }),
+    { numRuns: RUNS, seed: 1 },
+  )
+  t.true(told > RUNS)
+})

@@ -1,0 +1,305 @@
+import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import type { DocumentContext } from '../../../actors/document/chart.ts'
+import type { JobDocument } from '../../../actors/job/context.ts'
+import {
+  type Address,
+  addressNamed,
+  configSetAddress,
+  documentAddress,
+} from '../../../actors/vocabulary/address.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { ownerField } from '../governance/access.ts'
+import { notifyIn } from '../governance/notify.ts'
+import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
+import type { Blob } from '../../journal/journal.ts'
+import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
+import {
+  addressOfDocument,
+  type Entries,
+  type Labels,
+  type ManifestDocument,
+  type PlainDocument,
+} from '../manifest/manifest-document.ts'
+import { referencesOf } from '../manifest/references.ts'
+import { sameValue } from '../planner/resolve-bundle.ts'
+import type { Preparation } from './leader.ts'
+import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './commands/declare-body.ts'
+import { plannedSelectors, selectorOf } from './selection.ts'
+import { liveVersions } from './baseline.ts'
+
+/** The declared head of a path with its content, or nothing when it was never declared. */
+export interface DeclaredSet {
+  readonly version: number
+  readonly deleted: boolean
+  readonly digest: Digest | null
+  readonly labels: Labels
+  readonly entries: Entries
+  /** Key → version at which it last changed. */
+  readonly versions: Readonly<Record<string, number>>
+  readonly versionsDigest: Digest | null
+}
+
+/** Whether an entry has the value that it had: then its version stays. */
+export type IsSame = (key: string, before: CborValue, after: CborValue) => boolean
+
+interface PreparedChange {
+  readonly change: SetChange
+  readonly blobs: readonly Blob[]
+}
+
+const UNDECLARED: DeclaredSet = {
+  version: 0,
+  deleted: true,
+  digest: null,
+  labels: {},
+  entries: {},
+  versions: {},
+  versionsDigest: null,
+}
+
+export function declaredSet({ view, blob }: Preparation, path: string): DeclaredSet {
+  const record = view.get(configSetAddress(path))
+  if (record === undefined) return UNDECLARED
+  const { head, labels } = contextOf(record)
+  if (head.deleted) return { ...UNDECLARED, version: head.version }
+  return {
+    version: head.version,
+    deleted: false,
+    digest: head.digest,
+    labels,
+    entries: mapInBlob(blob(head.digest)),
+    versions: mapInBlob(blob(head.versions)) as Readonly<Record<string, number>>,
+    versionsDigest: head.versions,
+  }
+}
+
+/**
+ * The change that makes `entries` the head of a path, with its blobs; undefined when they are the head
+ * already.
+ */
+export function changeOf(
+  path: string,
+  head: DeclaredSet,
+  entries: Entries,
+  labels: Labels,
+  isSame?: IsSame,
+): PreparedChange | undefined {
+  const { bytes, digest } = canonicalForm(entries)
+  if (!head.deleted && digest === head.digest && sameLabels(labels, head.labels)) return undefined
+  return changeFrom(path, head, entries, labels, { bytes, digest }, isSame)
+}
+
+/** The change that declares the head of a path again, as a new version. It needs no new blob. */
+export function repeatedChangeOf(path: string, head: DeclaredSet): SetChange {
+  return changeFrom(path, head, head.entries, head.labels, canonicalForm(head.entries)).change
+}
+
+/** The change that declares a path for the first time, whatever is there. */
+export function firstChangeOf(path: string, entries: Entries, labels: Labels): PreparedChange {
+  return changeFrom(path, UNDECLARED, entries, labels, canonicalForm(entries))
+}
+
+function changeFrom(
+  path: string,
+  head: DeclaredSet,
+  entries: Entries,
+  labels: Labels,
+  { bytes, digest }: ReturnType<typeof canonicalForm>,
+  isSame: IsSame = (_, one, other) => sameValue(one, other),
+): PreparedChange {
+  const versions = canonicalForm(versionsAfter(head, entries, isSame))
+  return {
+    change: {
+      path,
+      base: head.version,
+      declare: {
+        digest,
+        versions: versions.digest,
+        keys: Object.keys(entries).length,
+        sizeBytes: bytes.length,
+        labels,
+      },
+    },
+    blobs: [
+      { digest, bytes, ...like(head.digest) },
+      { ...versions, ...like(head.versionsDigest) },
+    ],
+  }
+}
+
+/** Labels have no order. */
+function sameLabels(one: Labels, other: Labels): boolean {
+  const names = Object.keys(one)
+  return names.length === Object.keys(other).length && names.every(name => one[name] === other[name])
+}
+
+/** What a blob comes after has nearly its content: the journal may store the difference. */
+export function like(digest: Digest | null | undefined): Pick<Blob, 'like'> {
+  return digest ? { like: digest } : {}
+}
+
+function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Record<string, number> {
+  const versions = Object.create(null) as Record<string, number>
+  for (const key of Object.keys(entries)) {
+    const before = Object.hasOwn(head.entries, key) ? head.entries[key] : undefined
+    const kept =
+      before !== undefined && isSame(key, before, entries[key] ?? null) ? head.versions[key] : undefined
+    versions[key] = kept ?? head.version + 1
+  }
+  return versions
+}
+
+/** A plain document as it is declared now; undefined when it is not. */
+export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
+  const record = view.get(documentAddress(kind, name))
+  return record === undefined || isIn(record, 'deleted') ? undefined : contextOf(record)
+}
+
+/**
+ * What the plain documents of a job change: nothing where they say what is declared already. Refuses with
+ * `KONOR_ENGINE_INVALID` one that refers to what is neither declared nor in the same job.
+ */
+export function documentChanges(view: StateView, documents: readonly ManifestDocument[]): DocumentChange[] {
+  const together = new Set(documents.map(addressOfDocument))
+  return documents.flatMap(document => {
+    refuseDangling(view, document, together)
+    if (document.kind !== 'Plain') return []
+    const { of: kind, name, labels, spec } = document
+    const digest = documentDigest(document)
+    if (declaredDocument(view, kind, name)?.head.digest === digest) return []
+    return [
+      {
+        kind,
+        name,
+        base: versionOf(view, documentAddress(kind, name)),
+        declare: { digest, ...ownerField(document), labels, spec },
+      },
+    ]
+  })
+}
+
+/** All that a version of a plain document is. */
+export function documentContent({ labels, spec, files, ...rest }: PlainDocument): CborValue {
+  return { ...ownerField(rest), labels, spec, ...(files && { files }) }
+}
+
+export function documentDigest(document: PlainDocument): Digest {
+  return digestOf(documentContent(document))
+}
+
+/** The state holds the newest spec alone, and no files: deployments find their version of an offer by its digest. */
+export function offerBlobs(
+  documents: readonly ManifestDocument[],
+  changes: readonly DocumentChange[],
+): Blob[] {
+  const offers = new Set(changes.flatMap(({ kind, name }) => (kind === 'offer' ? [name] : [])))
+  return documents.flatMap(document => {
+    if (document.kind !== 'Plain' || document.of !== 'offer' || !offers.has(document.name)) return []
+    const bytes = encodeCanonical(documentContent(document))
+    return [{ digest: digestOfBytes(bytes), bytes }]
+  })
+}
+
+/** The changes of plain documents, and of selectors among `documents`, as a plan names them. */
+export function plannedDocuments(
+  view: StateView,
+  changes: readonly DocumentChange[],
+  documents: readonly ManifestDocument[],
+): readonly JobDocument[] {
+  return changes
+    .map<JobDocument>(({ kind, name, base, declare }) => ({
+      address: documentAddress(kind, name),
+      version: base + 1,
+      digest: declare?.digest ?? null,
+    }))
+    .concat(plannedSelectors(view, declaredGroups(documents)))
+    .sort((a, b) => (a.address < b.address ? -1 : 1))
+}
+
+function refuseDangling(view: StateView, document: ManifestDocument, together: ReadonlySet<Address>): void {
+  if (document.kind === 'ConfigSet') return
+  const owner = document.namespace === undefined ? [] : [addressNamed('namespace', document.namespace)]
+  const named = document.kind === 'Plain' ? referencesOf(document.references, document.spec) : []
+  const missing = [...owner, ...named.map(({ to }) => to)].find(
+    address => !together.has(address) && !isDeclared(view, address),
+  )
+  if (missing === undefined) return
+  const address = addressOfDocument(document)
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${address} refers to ${missing}, which does not exist: declare it in the same apply, or correct the name`,
+    { details: { address, missing } },
+  )
+}
+
+function isDeclared(view: StateView, address: Address): boolean {
+  const record = view.get(address)
+  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
+}
+
+/**
+ * Documents as they may be written down: every way in which a value comes to be durable goes through here. It is asked
+ * of the state that the change is folded on, so no schema can come between the two.
+ */
+export function sealedDocuments(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  sealed?: SealEntries['sealed'],
+): readonly ManifestDocument[] {
+  const { view, seals, evaluate } = preparation
+  const mode = sealed === undefined ? {} : { sealed }
+  return documents.map(document => {
+    if (document.kind === 'Plain') return sealedPlain(preparation, document, sealed)
+    if (document.kind !== 'ConfigSet') return document
+    const { path, unseal } = document
+    const before = declaredSet(preparation, path).entries
+    const standing = () => liveVersions(preparation, path)
+    const wish = {
+      view,
+      seals,
+      evaluate,
+      path,
+      before,
+      standing,
+      together: documents,
+      ...mode,
+      ...(unseal && { unseal }),
+    }
+    const entries = sealEntries(wish, document.entries)
+    return entries === document.entries ? document : { ...document, entries }
+  })
+}
+
+/** Of plain documents only Namespaces hold secrets: the addresses of their webhooks. */
+export function sealedPlain(
+  { view, seals }: Pick<Preparation, 'view' | 'seals'>,
+  document: PlainDocument,
+  sealed?: SealEntries['sealed'],
+): PlainDocument {
+  const { of: kind, name, spec } = document
+  const notify = notifyIn(kind, spec)
+  if (notify.length === 0) return document
+  const before = notifyIn(kind, declaredDocument(view, kind, name)?.spec ?? {})
+  const after = sealNotify(seals, before, notify, sealed)
+  if (after.every(({ url }, index) => url === notify[index]?.url)) return document
+  return { ...document, spec: { ...spec, notify: after as unknown as CborValue } }
+}
+
+export function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
+  const groups = documents.filter(document => document.kind === 'Group')
+  return groups.map(({ name, sets, policy, labels, absentAfter, processes, ...spec }) => ({
+    name,
+    ...ownerField(spec),
+    sets,
+    policy,
+    labels,
+    ...(absentAfter === undefined ? {} : { absentAfter }),
+    ...(processes === undefined ? {} : { processes }),
+    ...(spec.nodes && { selector: selectorOf(spec) as NodeLabels }),
+  }))
+}

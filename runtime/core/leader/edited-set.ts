@@ -1,0 +1,64 @@
+import type { BroughtBack, KeyEdit } from '../../../actors/job/context.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { ConfigSetDocument, Entries, Labels } from '../manifest/manifest-document.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import type { Seals } from '../../lib/sealing/seals.ts'
+import type { EntryChange } from '../contract/writes.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import type { Preparation } from './leader.ts'
+import { entriesAt, baselineOf, withEdit } from './baseline.ts'
+
+/** A path of which somebody names keys, or a version, in place of a document. */
+export interface PathWish {
+  readonly path: string
+  readonly edit?: KeyEdit
+  readonly broughtBack?: BroughtBack
+}
+
+/** A path as it is with some of its keys changed, and those sealed that somebody wants sealed. */
+export function editedSet(preparation: Preparation, change: EntryChange): ConfigSetDocument {
+  const { path, from, set, remove, seal = [], unseal = [] } = change
+  const head = declaredSet(preparation, path)
+  // A superseded rollout can end in this very record. The job then starts without compiling again.
+  const without = change.supersede === true ? 'rolling' : undefined
+  const before =
+    from === undefined
+      ? (baselineOf(preparation, path, undefined, without) ?? head.entries)
+      : entriesAt(preparation, path, from)
+  const entries = withEdit(before, set, remove)
+  refuseUnknown(path, entries, seal, 'set a value for it')
+  // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.
+  const plain = Object.fromEntries(Object.entries(set).filter(([, value]) => !isSealed(value)))
+  refuseUnknown(path, plain, unseal, 'to unseal a key, also pass its value')
+  const document = documentAt(path, head.labels, withSealed(preparation.seals, path, entries, seal))
+  return unseal.length === 0 ? document : { ...document, unseal }
+}
+
+export function documentAt(path: string, labels: Labels, entries: Entries): ConfigSetDocument {
+  return { kind: 'ConfigSet', path, labels, entries, origin: { file: 'request', line: 1 } }
+}
+
+/** A change that names the version to start from wants all of it, and not only its keys. */
+export function wishOf({ path, set, remove, from, seal = [] }: EntryChange): PathWish {
+  if (from !== undefined) return { path }
+  return { path, edit: { path, set: [...new Set([...Object.keys(set), ...seal])], remove } }
+}
+
+/** Entries with these keys sealed, as far as they are there. What is sealed stands for its value wherever it goes. */
+export function withSealed(seals: Seals, path: string, entries: Entries, keys: readonly string[]): Entries {
+  const sealed = keys.flatMap(key => {
+    const value = Object.hasOwn(entries, key) ? entries[key] : undefined
+    return value === undefined || isSealed(value) ? [] : [[key, seals.seal(path, key, value)] as const]
+  })
+  return sealed.length === 0
+    ? entries
+    : (Object.assign(Object.create(null), entries, Object.fromEntries(sealed)) as Entries)
+}
+
+function refuseUnknown(path: string, entries: Entries, keys: readonly string[], hint: string): void {
+  const unknown = keys.find(key => !Object.hasOwn(entries, key))
+  if (unknown === undefined) return
+  throw new KonorError('KONOR_ENGINE_INVALID', `${path} has no key ${unknown}: ${hint}`, {
+    details: { path, key: unknown },
+  })
+}

@@ -1,0 +1,143 @@
+import { createHash } from 'node:crypto'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import {
+  assumedOutput,
+  type Evaluate,
+  type EvaluateAsync,
+  type Evaluator,
+  type Task,
+  type TaskKind,
+  type TaskOutput,
+} from '../manifest/evaluation.ts'
+import { BlobsNeeded, type Preparation, type Prepared } from './leader.ts'
+import { gate } from './commands/gate.ts'
+
+/** How often one request is prepared again because the state changed during its evaluation. */
+const ROUNDS_MAX = 32
+
+/** Thrown instead of a result that rests on assumed outputs. */
+class EvaluationNeeded extends Error {}
+
+/**
+ * Lets a synchronous computation use an asynchronous evaluator. The computation first runs with assumed outputs, which
+ * finds all of its tasks. That result is discarded. The computation runs again after the tasks are evaluated.
+ */
+export class Evaluations {
+  readonly #evaluator: Evaluator
+  readonly #outputs = new Map<string, unknown>()
+  readonly #missing = new Map<string, Task>()
+  #owner: string | undefined
+  /** Whether an attempt has passed without a refusal. From then on, every task is evaluated. */
+  #isAdmitted = false
+  #run: EvaluateAsync | undefined
+
+  /** Without `owner`, the principal of the prepared input is the owner. */
+  constructor(evaluator: Evaluator, owner?: string) {
+    this.#evaluator = evaluator
+    this.#owner = owner
+  }
+
+  /** Calls `attempt` until it needs no further evaluation. `attempt` must use `compute` or `prepare`. */
+  async settle<Result>(attempt: () => Promise<Result>, turns?: Turns): Promise<Result> {
+    let release: (() => void) | undefined
+    try {
+      for (let round = 0; round < ROUNDS_MAX; round++) {
+        try {
+          return await attempt()
+        } catch (thrown) {
+          if (!(thrown instanceof EvaluationNeeded)) throw thrown
+        }
+        const subject = [...this.#missing.values()].find(task => task.subject !== undefined)?.subject
+        if (turns !== undefined && subject !== undefined && release === undefined) {
+          const hasToWait = turns.isTaken(subject)
+          release = await turns.take(subject)
+          // The write before this one has probably changed what there is to evaluate.
+          if (hasToWait) continue
+        }
+        await this.#evaluateMissing()
+      }
+      throw new KonorError('KONOR_ENGINE_QUEUE_FULL', 'the state kept changing during validation: try again')
+    } finally {
+      release?.()
+    }
+  }
+
+  compute<Result>(work: (evaluate: Evaluate) => Result): Result {
+    const result = this.#speculate(work)
+    if (this.#missing.size === 0) return result
+    this.#isAdmitted = true
+    throw new EvaluationNeeded()
+  }
+
+  /** Nothing is evaluated for a caller who lacks the rights. The fold denies that input, and audits the denial. */
+  prepare<Made extends Prepared>(
+    preparation: Preparation,
+    prepare: (preparation: Preparation) => Made,
+  ): Made {
+    const made = this.#speculate(evaluate => prepare({ ...preparation, evaluate }))
+    if (this.#missing.size === 0) return made
+    const { input } = made
+    if (input.route === 'declare' && gate(preparation.view, input)?.code === 'KONOR_ENGINE_DENIED')
+      return made
+    this.#owner ??= input.by
+    this.#isAdmitted = true
+    throw new EvaluationNeeded()
+  }
+
+  #speculate<Result>(work: (evaluate: Evaluate) => Result): Result {
+    this.#missing.clear()
+    try {
+      return work(task => this.#outputOf(task))
+    } catch (thrown) {
+      if (thrown instanceof BlobsNeeded) throw thrown
+      // A refusal stands although every value was assumed valid. Only the assumption of what is sealed can cause one.
+      if (isKonorError(thrown) && !this.#isAdmitted)
+        for (const [key, { kind }] of this.#missing) if (kind !== 'notes') this.#missing.delete(key)
+      throw this.#missing.size === 0 ? thrown : new EvaluationNeeded()
+    }
+  }
+
+  #outputOf<Kind extends TaskKind>(task: Task<Kind>): TaskOutput<Kind> {
+    const key = createHash('sha256').update(task.kind).update(JSON.stringify(task.input)).digest('base64')
+    if (this.#outputs.has(key)) return this.#outputs.get(key) as TaskOutput<Kind>
+    this.#missing.set(key, task)
+    return assumedOutput(task)
+  }
+
+  async #evaluateMissing(): Promise<void> {
+    const run = (this.#run ??= this.#evaluator.forRequest(this.#owner ?? 'unknown'))
+    let hasFailedCheck = false
+    for (const [key, task] of this.#missing) {
+      const isCheck = task.kind === 'rule' || task.kind === 'schema'
+      // Other tasks may use the document that has failed its check. The request is refused without them.
+      if (hasFailedCheck && !isCheck) return
+      const output = await run(task)
+      this.#outputs.set(key, output)
+      hasFailedCheck ||= isCheck && Array.isArray(output) && output.length > 0
+    }
+  }
+}
+
+/**
+ * Writes to one path take turns for their evaluation. Otherwise each accepted write would invalidate the evaluation of
+ * all the others, and one of them could starve.
+ */
+export class Turns {
+  readonly #waiting = new Map<string, (() => void)[]>()
+
+  isTaken(subject: string): boolean {
+    return this.#waiting.has(subject)
+  }
+
+  /** Resolves with the function that ends the turn. */
+  async take(subject: string): Promise<() => void> {
+    const queue = this.#waiting.get(subject)
+    if (queue === undefined) this.#waiting.set(subject, [])
+    else await new Promise<void>(resolve => queue.push(resolve))
+    return () => {
+      const next = this.#waiting.get(subject)?.shift()
+      if (next === undefined) this.#waiting.delete(subject)
+      else next()
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
+import { createChartRegistry } from '../kernel/machine.ts'
+import type { Input } from '../kernel/input.ts'
+import { Kernel } from '../kernel/kernel.ts'
+import { decodeInputs } from '../kernel/record-codec.ts'
+import { charts } from './charts.ts'
+import { SYSTEM, type TestEngine } from './engine.test.kit.ts'
+import { inputOf } from './input-of.ts'
+import { routes } from './commands/routes.ts'
+import type { CommandName } from './commands/commands.ts'
+
+/** What an engine was told until now, folded as an earlier version did. */
+export async function foldedAs(foldVersion: number, { journal }: TestEngine): Promise<Kernel> {
+  const kernel = new Kernel(createChartRegistry(charts), routes)
+  for await (const record of journal.read(1))
+    foldInputs(kernel, decodeInputs(record.payload), record, foldVersion)
+  return kernel
+}
+
+/** The next record, so much later: the system says one thing. */
+export function foldNext(kernel: Kernel, foldVersion: number, route: CommandName, afterMs = 0): void {
+  const { seq, timeMs } = kernel.position
+  const at = { seq: seq + 1, timeMs: timeMs + afterMs, wallMs: timeMs + afterMs }
+  foldInputs(kernel, [inputOf({ ...SYSTEM, scopes: ['system', 'admin'] }, route, {})], at, foldVersion)
+}
+
+function foldInputs(kernel: Kernel, inputs: readonly Input[], at: Stamp, foldVersion: number): void {
+  const { seq, timeMs, wallMs } = at
+  const position = { timeline: 1, epoch: 1, seq, timeMs, foldVersion }
+  const draft = kernel.draft()
+  for (const input of inputs) kernel.fold(draft, input, { seq, timeMs, wallMs }, position)
+  kernel.commit(draft, position)
+}

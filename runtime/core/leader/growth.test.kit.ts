@@ -1,0 +1,47 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { DOCUMENTS_MAX } from '../manifest/manifest-bounds.ts'
+import type { ApplyOptions } from '../contract/writes.ts'
+import { TestEngine } from './engine.test.kit.ts'
+import { prepareEntries } from './prepare-apply.ts'
+
+export const SHARED = '/shared'
+
+export function setText(path: string, entries: object = { level: 'first' }): string {
+  return documentText('ConfigSet', { path }, { entries })
+}
+
+export function groupText(name: string, sets: readonly string[] = [SHARED], policy = 'eventual'): string {
+  return documentText('Group', { name }, { sets, policy })
+}
+
+export function documentText(kind: string, metadata: object, spec: object): string {
+  return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
+}
+
+/** The names g0, g1, … */
+export function groupNames(count: number): string[] {
+  return Array.from({ length: count }, (_, at) => `g${at}`)
+}
+
+/** An engine with so many groups that layer the shared set. */
+export async function startFleet(groups: number): Promise<TestEngine> {
+  const engine = await TestEngine.start()
+  await engine.apply(setText(SHARED))
+  const texts = groupNames(groups).map(name => groupText(name))
+  for (let from = 0; from < groups; from += DOCUMENTS_MAX)
+    await engine.apply(texts.slice(from, from + DOCUMENTS_MAX).join(''))
+  return engine
+}
+
+/** Sets one key, as `konor config set` does. Answers the job. */
+export async function setLevel(
+  engine: TestEngine,
+  path: string,
+  level: CborValue,
+  options: ApplyOptions = {},
+): Promise<string> {
+  const request = engine.request('config.set', options)
+  const change = { path, set: { level }, remove: [] }
+  await engine.leader.submit(preparation => prepareEntries(preparation, request, change))
+  return request.id
+}

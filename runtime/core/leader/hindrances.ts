@@ -1,0 +1,56 @@
+import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { personOf } from '../governance/person.ts'
+import { contextOf, isIn } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import type { StepHindrances } from '../contract/request-views.ts'
+import { gate } from './commands/gate.ts'
+import { lacksApprovals, whyNotPublishAs, whyNotStep } from './commands/requests.ts'
+
+const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
+
+/** What the fold would say now to somebody who takes a step of a request. */
+export function stepHindrances(view: StateView, principal: string, id: string): StepHindrances {
+  const record = view.get(requestAddress(id))
+  if (record === undefined) return {}
+  const request = contextOf(record)
+  const person = personOf(view, principal)
+  const isApproved = isIn(record, 'approved')
+  const lacking = isApproved ? lacksApprovals(view, request) : undefined
+  const refusals = [
+    ...STEPS.map(step => [step, whyNotStep(view, person, request, { step, id })] as const),
+    ['publish', whyNotPublishAs(view, person, request, 'publisher') ?? lacking] as const,
+  ]
+  const found = refusals.flatMap(([step, why]) => (why === undefined ? [] : [[step, why.message]]))
+  const isAgreed = request.approvals.some(({ by }) => personOf(view, by).identity === person.identity)
+  return {
+    ...(isApproved && lacking === undefined ? { approve: 'the request already has enough approvals' } : {}),
+    ...(isAgreed ? { approve: 'you have already approved this request' } : {}),
+    ...Object.fromEntries(found),
+  }
+}
+
+/** Why somebody may not steer a group, drain a node, make keys or ask to change a ConfigSet; undefined if they may. */
+export function hindranceAt(view: StateView, principal: string, about: string): string | undefined {
+  const name = restOf(about as Address)
+  const asked = ASKED[kindOf(about as Address)]?.(name)
+  if (asked === undefined) return undefined
+  const refusal = gate(view, { ...asked, by: principal, scopes: [] })
+  // That others have to agree first keeps nobody from asking.
+  return refusal?.code === 'KONOR_ENGINE_DENIED' ? refusal.message : undefined
+}
+
+const ASKED: Readonly<
+  Record<string, (name: string) => { readonly route: string; readonly body: CborValue }>
+> = {
+  group: group => ({ route: 'control', body: { group } }),
+  deployment: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'abort' } }),
+  upgrade: offer => ({ route: 'steer-upgrade', body: { offer } }),
+  key: name => ({ route: 'create-key', body: { name } }),
+  node: node => ({ route: 'drain-node', body: { node } }),
+  configset: path => {
+    const set = { path: `/${path}`, base: 0, declare: { digest: '' } }
+    return { route: 'declare', body: { sets: [set], groups: [], policies: [], retry: [], action: '' } }
+  },
+}

@@ -1,0 +1,27 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import type { Input } from '../kernel/input.ts'
+import type { Caller } from '../contract/caller.ts'
+import type { Idempotency } from './commands/idempotency.ts'
+import type { CommandName } from './commands/commands.ts'
+
+/** What a caller asks of a route, as an input. */
+export function inputOf(caller: Caller, route: CommandName, body: object): Input {
+  const trace = traceIdOf(caller.traceparent)
+  return {
+    route,
+    by: caller.principal,
+    scopes: caller.scopes,
+    body: body as CborValue,
+    ...(trace === undefined ? {} : { trace }),
+    ...(caller.ip === undefined ? {} : { ip: caller.ip }),
+    ...(caller.message === undefined ? {} : { message: caller.message }),
+  }
+}
+
+/** A call's claim to be done once, without the key itself: that may be guessable. */
+export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Caller): Idempotency | null {
+  if (idempotencyKey === undefined) return null
+  return { key: digestOf([principal, idempotencyKey]), digest: requestDigest ?? '' }
+}

@@ -1,0 +1,121 @@
+import type { JobInput } from '../../../actors/job/context.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { entriesAt, jobBringingHead, pathsHeld } from './baseline.ts'
+import { type CompiledJob, compileJob } from './compile-job.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import { documentAt } from './edited-set.ts'
+import { hindranceAt } from './hindrances.ts'
+import { idempotencyOf, inputOf } from './input-of.ts'
+import type { Preparation, Prepared } from './leader.ts'
+import { groupNamed, groupsLayering } from './lookups.ts'
+import { jobOf, type JobRequest, prepareApply } from './prepare-apply.ts'
+import type { DeclareBody } from './commands/declare-body.ts'
+
+/* The two ways to resolve a held path: roll the head out again, or declare the running version as the head. */
+
+/**
+ * Brings a group's held pins to their heads and lets agents forget their quarantines. While what is held is
+ * being rolled out there, only the agents forget: another rollout would wait for this one, and repeat it once it went
+ * back.
+ */
+export function prepareRetry(preparation: Preparation, request: JobRequest, group: string): Prepared {
+  const found = existingGroup(preparation.view, group)
+  const held = pathsHeld(preparation.view, found).map(({ path }) => path)
+  const isUnderWay = found.holder !== null && held.length === 0
+  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group)
+  const job: JobInput = {
+    // Only the held paths while a rollout is under way: its candidate may yet be rejected, and is not retried.
+    ...jobOf(request, 'retry', compiled, {
+      touched: found.holder === null ? found.sets : held,
+      relayered: [],
+    }),
+    groups: [group],
+    locks: compiled === undefined ? [] : [`group/${group}`],
+  }
+  const body: DeclareBody = {
+    job,
+    sets: [],
+    groups: [],
+    policies: [],
+    retry: [group],
+    idempotency: idempotencyOf(request.caller),
+    action: request.action,
+  }
+  return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
+}
+
+function compiledRetry(preparation: Preparation, group: string): CompiledJob | undefined {
+  try {
+    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [], retry: group })
+  } catch (thrown) {
+    // Nothing is held back: what is left of a retry is that agents forget their quarantines.
+    if (isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) return undefined
+    throw thrown
+  }
+}
+
+/**
+ * Declares the versions that a group runs as the new heads of its held paths. No group receives other values. With
+ * `seen`, the group must still be at that revision.
+ */
+export function prepareKeep(
+  preparation: Preparation,
+  request: JobRequest,
+  name: string,
+  seen?: number,
+): Prepared {
+  const { view } = preparation
+  const group = existingGroup(view, name)
+  // Checked first, because the refusals below describe the group's paths. The fold checks the rights at each path.
+  const denied = hindranceAt(view, request.caller.principal, `group/${name}`)
+  if (denied !== undefined) throw new KonorError('KONOR_ENGINE_DENIED', denied, { details: { group: name } })
+  const found = group.candidate?.revision ?? group.committed?.revision ?? 0
+  if (seen !== undefined && seen !== found)
+    throw new KonorError(
+      'KONOR_ENGINE_VERSION_MOVED',
+      `group ${name} is now at revision ${found}, not ${seen}`,
+      {
+        details: { group: name, expected: seen, found },
+      },
+    )
+  const kept = versionsToKeep(view, group)
+  const documents = kept.map(({ path, version }) =>
+    documentAt(path, declaredSet(preparation, path).labels, entriesAt(preparation, path, version)),
+  )
+  const wishes = kept.map(broughtBack => ({ path: broughtBack.path, broughtBack }))
+  return prepareApply(preparation, { ...request, skipsPolicyIfSame: true }, documents, wishes)
+}
+
+function versionsToKeep(view: StateView, group: GroupContext) {
+  const refuse = (why: string): KonorError =>
+    new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot keep the running version of ${group.name}: ${why}`, {
+      details: { group: group.name },
+    })
+  if (group.holder !== null) throw refuse(`job ${group.holder} is still rolling out`)
+  const held = pathsHeld(view, group)
+  const kept = held.flatMap(({ path, pinned }) => (pinned === null ? [] : [{ path, version: pinned }]))
+  const [first] = held
+  if (first === undefined) throw refuse('no path is held')
+  if (kept.length === 0)
+    throw refuse(`the group runs without ${first.path}. Remove that path from its spec.sets`)
+  for (const { path, version } of kept) {
+    const digest = group.committed?.pins[path]?.digest
+    for (const other of groupsLayering(view, path)) {
+      const job = jobBringingHead(view, path, other.name)
+      if (job !== undefined) throw refuse(`job ${job} is still delivering ${path} to ${other.name}`)
+      if (other.committed?.pins[path]?.digest !== digest)
+        throw refuse(
+          `group ${other.name} runs other values of ${path}. To roll version ${version} out to all groups: konor config undo ${path} --to ${version}`,
+        )
+    }
+  }
+  return kept
+}
+
+function existingGroup(view: StateView, group: string): GroupContext {
+  const found = groupNamed(view, group)
+  if (found !== undefined) return found
+  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `group ${group} not found`, { details: { group } })
+}

@@ -1,0 +1,91 @@
+import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
+import { MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
+import type { JournalFollower, SharedJournal } from '../../journal/shared-journal.ts'
+
+/** A log in memory that several centrals share: what is appended is told at once, unless somebody is cut off. */
+export class TestSharedLog {
+  readonly disk = new MemoryDisk()
+  readonly #followers = new Set<{ seq: number; readonly follower: JournalFollower; readonly of: object }>()
+  /** Beats that reached the log. */
+  beats: number[] = []
+
+  open(): TestSharedJournal {
+    return new TestSharedJournal(this)
+  }
+
+  follow(of: TestSharedJournal, fromSeq: number, follower: JournalFollower): () => void {
+    const one = { seq: fromSeq - 1, follower, of }
+    this.#followers.add(one)
+    this.tell()
+    return () => this.#followers.delete(one)
+  }
+
+  tell(): void {
+    for (const one of this.#followers) {
+      if ((one.of as TestSharedJournal).isCutOff) continue
+      for (const record of this.disk.records.slice(one.seq)) {
+        one.seq = record.seq
+        one.follower.onRecord(record)
+      }
+    }
+  }
+
+  /** Tells the followers of one central that the log cannot be followed any more. */
+  break(of: TestSharedJournal, error: KonorError): void {
+    for (const one of this.#followers) if (one.of === of) one.follower.onBroken(error)
+  }
+
+  beat(epoch: number, lastSeq?: number): void {
+    this.beats.push(epoch)
+    for (const { follower, of } of this.#followers)
+      if (!(of as TestSharedJournal).isCutOff) follower.onBeat(epoch, lastSeq)
+  }
+}
+
+/** The log as one central sees it. */
+export class TestSharedJournal extends MemoryJournal implements SharedJournal {
+  readonly #log: TestSharedLog
+  #cut: { readonly isOver: Promise<void>; end(): void } | undefined
+  /** Awaited before an append is answered. */
+  beforeAnswer: () => Promise<void> = async () => {}
+
+  constructor(log: TestSharedLog) {
+    super({ disk: log.disk })
+    this.#log = log
+  }
+
+  /** Nothing of the log comes here, beats do not get there, and a read that asks for certainty waits. */
+  get isCutOff(): boolean {
+    return this.#cut !== undefined
+  }
+
+  set isCutOff(isCutOff: boolean) {
+    this.#cut?.end()
+    this.#cut = undefined
+    if (!isCutOff) return
+    let end = (): void => {}
+    const isOver = new Promise<void>(resolve => (end = resolve))
+    this.#cut = { isOver, end }
+  }
+
+  override async find(recordId: string): Promise<number | undefined> {
+    await this.#cut?.isOver
+    return super.find(recordId)
+  }
+
+  override async append(request: AppendRequest): Promise<JournalHead> {
+    const head = await super.append(request)
+    this.#log.tell()
+    await this.beforeAnswer()
+    return head
+  }
+
+  follow(fromSeq: number, follower: JournalFollower): () => void {
+    return this.#log.follow(this, fromSeq, follower)
+  }
+
+  async beat(epoch: number, lastSeq?: number): Promise<void> {
+    if (!this.isCutOff) this.#log.beat(epoch, lastSeq)
+  }
+}

@@ -1,0 +1,161 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Effect } from '../kernel/kernel-state.ts'
+import { noFaults } from '../../lib/ports/fault-points.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { SeededRandom } from '../../lib/ports/seeded-random.ts'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import type { Folded, Leader, Preparation, Prepared, Recorded } from './leader.ts'
+import { startStepRunner, type StepExecutor, type StepRunner } from './step-runner.ts'
+
+const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 60
+/** Impatient, so that giving up is as common as a full journal. */
+const RETRY = { attemptsMax: 3, minMs: 50, maxMs: 800 }
+const TICK_MS = 100
+const CALM_TICKS = 100
+
+/** One leader after the other works off an outbox, while the journal and the world outside fail. */
+class Outbox {
+  readonly #clock = new VirtualClock()
+  readonly #random: SeededRandom
+  readonly #owed = new Map<string, Effect>()
+  /** What happened outside, however its doer was told. */
+  readonly #happened = new Set<string>()
+  #listeners = new Set<(folded: Folded) => void>()
+  #runner: StepRunner | undefined
+  readonly #position = { seq: 0 }
+  #life = 0
+  #count = 0
+  isFull = false
+  isWell = false
+  done = 0
+  readonly wrong: string[] = []
+
+  constructor(random: SeededRandom) {
+    this.#random = random
+    this.lead()
+  }
+
+  get owed(): readonly string[] {
+    return [...this.#owed.keys()]
+  }
+
+  owe(): void {
+    const key = `step ${++this.#count}`
+    this.#owed.set(key, { key, kind: 'tell', data: null, from: 'job/1', sinceSeq: this.#count } as Effect)
+    this.#fold()
+  }
+
+  /** Another leads, wherever the one before stood: that one is not heard of any more. */
+  lead(): void {
+    this.#runner?.stop()
+    const life = ++this.#life
+    const listeners = new Set<(folded: Folded) => void>()
+    this.#listeners = listeners
+    const leader = {
+      view: { effects: () => this.#owed },
+      position: this.#position,
+      submit: (prepare: (preparation: Preparation) => Prepared) => this.#write(life, prepare),
+      onFolded: (listener: (folded: Folded) => void) => {
+        listeners.add(listener)
+        return () => listeners.delete(listener)
+      },
+    } as unknown as Leader
+    this.#runner = startStepRunner({
+      leader,
+      executors: { tell: this.#executor(life) },
+      clock: this.#clock,
+      random: this.#random.fork(`life ${life}`),
+      logger: silentLogger,
+      faults: noFaults,
+    })
+  }
+
+  async tick(ticks: number): Promise<void> {
+    for (let tick = 0; tick < ticks; tick++) {
+      this.#clock.advanceBy(TICK_MS)
+      await new Promise(resolve => setImmediate(resolve))
+    }
+  }
+
+  #fold(): void {
+    this.#position.seq++
+    for (const listener of this.#listeners) listener({} as Folded)
+  }
+
+  async #write(life: number, prepare: (preparation: Preparation) => Prepared): Promise<Recorded> {
+    await this.#pause(life)
+    const { key, event } = prepare({} as Preparation).input.body as { key: string; event: { type: string } }
+    if (this.isFull) throw new KonorError('KONOR_JOURNAL_FULL', 'there is no room')
+    if (!this.#owed.delete(key)) this.wrong.push(`${key} is written down twice`)
+    if (event.type === 'DONE' && !this.#happened.has(key))
+      this.wrong.push(`${key} is called done, and never happened`)
+    if (event.type === 'DONE') this.done++
+    this.#fold()
+    return { body: null, timeline: 1, seq: 1 }
+  }
+
+  #executor(life: number): StepExecutor {
+    const done = () => ({ event: { type: 'DONE' } })
+    return {
+      class: 'keyed-once',
+      retry: RETRY,
+      perform: async ({ key }) => {
+        this.#mayFail()
+        if (this.#happened.has(key)) this.wrong.push(`${key} is done again`)
+        this.#happened.add(key)
+        await this.#pause(life)
+        this.#mayFail()
+        return done
+      },
+      observe: async ({ key }) => {
+        await this.#pause(life)
+        if (!this.isWell && this.#random.integer(4) === 0) return 'unknown'
+        return this.#happened.has(key) ? done : 'absent'
+      },
+      failed: () => ({ type: 'FAILED' }),
+    }
+  }
+
+  #mayFail(): void {
+    if (!this.isWell && this.#random.integer(3) === 0) throw new Error('nobody answers')
+  }
+
+  /** A pause that never ends once the life that began it is over. */
+  #pause(life: number): Promise<void> {
+    return new Promise(
+      resolve =>
+        void this.#clock.startTimer(this.#random.integer(2 * TICK_MS), () => {
+          if (life === this.#life) resolve()
+        }),
+    )
+  }
+}
+
+const step = fc.record({
+  do: fc.constantFrom('owe', 'owe', 'owe', 'owe', 'lead', 'fill', 'empty'),
+  ticks: fc.nat(8),
+})
+
+test('what the state owes the world is done once and told once, or given up and told', async t => {
+  let done = 0
+  await fc.assert(
+    fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 40 }), async (seed, steps) => {
+      const outbox = new Outbox(new SeededRandom(seed))
+      for (const { do: what, ticks } of steps) {
+        if (what === 'owe') outbox.owe()
+        else if (what === 'lead') outbox.lead()
+        else outbox.isFull = what === 'fill'
+        await outbox.tick(ticks)
+      }
+      Object.assign(outbox, { isFull: false, isWell: true })
+      await outbox.tick(CALM_TICKS)
+      t.deepEqual(outbox.wrong, [])
+      t.deepEqual(outbox.owed, [], 'it is owed for ever')
+      done += outbox.done
+    }),
+    { numRuns: RUNS, seed: 1 },
+  )
+  t.true(done > RUNS, `only ${done} were done`)
+})

@@ -1,0 +1,99 @@
+// Work whose cost the author of a document controls: CEL expressions and JSON Schemas. Central runs it in a sandbox
+// process (runtime/server/central/sandbox). The CLI and the simulator run it inline.
+
+import type { RuleSpec } from './document-kind.ts'
+import { pointerOf, type Step } from './json-pointer.ts'
+import type { Schema } from './json-schema.ts'
+import { judgeOrder, type OrderQuestion } from './judge-order.ts'
+import type { Entries } from './manifest-document.ts'
+import type { Problem } from './problems.ts'
+import { checkRule } from './rule-examples.ts'
+import type { RuleAnswer } from './rule-expression.ts'
+import type { EntryNotes } from './schema-notes.ts'
+import { checkValueSchema, misfitsOf, notesWithinTime, uncheckedProblem } from './value-schema.ts'
+
+/** The evaluation was stopped. The text describes the exceeded limit. */
+export interface Exceeded {
+  readonly exceeded: string
+}
+
+/** Inputs and outputs are JSON, because they cross a process boundary. */
+interface Signatures {
+  rule: { input: RuleSpec; output: readonly Problem[] }
+  schema: { input: { schema: Schema; at: readonly Step[] }; output: readonly Problem[] }
+  misfits: { input: { schema: Schema; entries: Entries; before: Entries }; output: readonly Problem[] }
+  notes: { input: { schema: Schema; keys: readonly string[] }; output: readonly EntryNotes[] | Exceeded }
+  order: { input: OrderQuestion; output: readonly RuleAnswer[] | Exceeded }
+}
+
+export type TaskKind = keyof Signatures
+export type TaskInput<Kind extends TaskKind> = Signatures[Kind]['input']
+export type TaskOutput<Kind extends TaskKind> = Signatures[Kind]['output']
+
+export interface Task<Kind extends TaskKind = TaskKind> {
+  readonly kind: Kind
+  readonly input: TaskInput<Kind>
+  /** The ConfigSet whose entries are in the input. Writes with the same subject take turns. */
+  readonly subject?: string
+}
+
+/** Returns the output of a task without waiting. */
+export type Evaluate = <Kind extends TaskKind>(task: Task<Kind>) => TaskOutput<Kind>
+
+/** Runs the tasks of one request. They share its time budget. */
+export type EvaluateAsync = <Kind extends TaskKind>(task: Task<Kind>) => Promise<TaskOutput<Kind>>
+
+export interface Evaluator {
+  /** Starts a request. `owner` is who asks: owners get turns, so that one cannot keep the others waiting. */
+  forRequest(owner: string): EvaluateAsync
+}
+
+interface Definition<Kind extends TaskKind> {
+  run(input: TaskInput<Kind>): TaskOutput<Kind>
+  /** A placeholder that lets a caller go on and find its other tasks. It accepts everything and seals everything. */
+  assumed(input: TaskInput<Kind>): TaskOutput<Kind>
+  /** The output of a task that was stopped. It never accepts anything. */
+  stopped(input: TaskInput<Kind>, why: string): TaskOutput<Kind>
+}
+
+const DEFINITIONS: { readonly [Kind in TaskKind]: Definition<Kind> } = {
+  rule: {
+    run: checkRule,
+    assumed: () => [],
+    stopped: (_, why) => [{ pointer: '/spec/expression', message: `the rule cannot be checked: ${why}` }],
+  },
+  schema: {
+    run: ({ schema, at }) => checkValueSchema(schema, at),
+    assumed: () => [],
+    stopped: ({ at }, why) => [{ pointer: pointerOf(at), message: `the schema cannot be compiled: ${why}` }],
+  },
+  misfits: {
+    run: ({ schema, entries, before }) => misfitsOf(schema, entries, before),
+    assumed: () => [],
+    stopped: (_, why) => [uncheckedProblem(why)],
+  },
+  notes: {
+    run: ({ schema, keys }) =>
+      notesWithinTime(schema, keys) ?? { exceeded: 'a pattern in the schema takes too long' },
+    assumed: ({ keys }) => keys.map(() => ({ isEncrypted: true, rotationDays: undefined })),
+    stopped: (_, exceeded) => ({ exceeded }),
+  },
+  order: {
+    run: judgeOrder,
+    assumed: ({ expressions }) => expressions.map(() => true),
+    stopped: (_, exceeded) => ({ exceeded }),
+  },
+}
+
+export const evaluateInline: Evaluate = ({ kind, input }) => DEFINITIONS[kind].run(input)
+
+export const INLINE_EVALUATOR: Evaluator = { forRequest: () => async task => evaluateInline(task) }
+
+export const assumedOutput: Evaluate = ({ kind, input }) => DEFINITIONS[kind].assumed(input)
+
+export function stoppedOutput<Kind extends TaskKind>(
+  { kind, input }: Task<Kind>,
+  why: string,
+): TaskOutput<Kind> {
+  return DEFINITIONS[kind].stopped(input, why)
+}

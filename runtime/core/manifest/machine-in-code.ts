@@ -1,0 +1,142 @@
+import { NAME_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
+import { isFields } from '../../../policies/kit/plain-machine.ts'
+import { CODE_LENGTH_MAX } from './manifest-bounds.ts'
+import type { ReadDocument } from './read-document.ts'
+import { API_VERSION } from './schemas.ts'
+import type { ReadValue } from './to-json.ts'
+
+/** A comment, a text in quotes, a number, a name, or any other character. What is not closed ends where it must. */
+const TOKEN =
+  /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|`(?:[^`\\]|\\[^])*`?|-?\d[\w.]*|[\w$]+|\n|\S/g
+const ESCAPE = /\\(?:u([0-9a-fA-F]{4})|([^]))/g
+const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r' }
+/** XState's functions that combine guards, and the parameter that their argument becomes. */
+const OPERANDS = new Map([
+  ['and', 'guards'],
+  ['or', 'guards'],
+  ['not', 'guard'],
+])
+
+interface Token {
+  readonly text: string
+  readonly line: number
+}
+
+/** Why code holds no machine that can be read. */
+export interface CodeProblem {
+  readonly line: number
+  readonly message: string
+}
+
+/** Whether a text is JavaScript or TypeScript with a machine, as Stately's editor exports and imports it. */
+export function isCode(text: string): boolean {
+  return (
+    /^\s*(\/\/|\/\*|(import|export|const)\s+[\w{*]|(createMachine|setup)\()/.test(text) &&
+    text.includes('createMachine(')
+  )
+}
+
+/**
+ * The argument of `createMachine` as JSON, with everything on the line where it stood. Nothing is run: the argument has
+ * to be plain data, but for calls of `and`, `or` and `not`. What stands around it is not read.
+ */
+export function machineInCode(code: string): string | CodeProblem {
+  if (code.length > CODE_LENGTH_MAX)
+    return { line: 1, message: `expected code of at most ${CODE_LENGTH_MAX} characters` }
+  const tokens = tokensOf(code)
+  const [call, another] = tokens.filter(
+    ({ text }, at) => text === 'createMachine' && tokens[at + 1]?.text === '(',
+  )
+  if (call === undefined || another !== undefined)
+    return { line: another?.line ?? 1, message: 'expected exactly one createMachine call in the file' }
+  const argument = tokens.slice(tokens.indexOf(call) + 2)
+  if (argument[0]?.text !== '{')
+    return { line: call.line, message: 'expected an object literal as the argument: createMachine({ … })' }
+  let [json, line, depth] = ['', 1, 0]
+  for (const [at, token] of argument.entries()) {
+    const part = jsonOf(token.text, argument[at - 1]?.text ?? '', argument[at + 1]?.text ?? '')
+    if (part === undefined) {
+      const found = token.text === '(' || token.text === 'function' ? 'a function' : token.text.slice(0, 64)
+      const message = `expected plain data, found ${found}: a policy cannot run code, so reference guards and actions by name`
+      return { line: token.line, message }
+    }
+    json += `${token.line > line ? `${'\n'.repeat(token.line - line)} ` : ''}${part}`
+    line = token.line
+    if (token.text === '{') depth++
+    if (token.text === '}' && --depth === 0) return json
+  }
+  return { line: call.line, message: 'expected a closing `}` for this machine' }
+}
+
+function tokensOf(code: string): readonly Token[] {
+  const tokens: Token[] = []
+  let line = 1
+  for (const [text] of code.matchAll(TOKEN)) {
+    if (!/^(\n|\/\/|\/\*)/.test(text)) tokens.push({ text, line })
+    line += text.split('\n').length - 1
+  }
+  return tokens
+}
+
+/** What a token is in JSON, by its neighbours; undefined for one that is code. */
+function jsonOf(text: string, before: string, next: string): string | undefined {
+  if (/^["'`]/.test(text)) return quoted(text)
+  if (next === ':' && /^[\w$]+$/.test(text))
+    return JSON.stringify(/^\d/.test(text) ? (numberOf(text) ?? text) : text)
+  if (/^-?\d/.test(text)) return numberOf(text)
+  if (next === '(' && OPERANDS.has(text)) return `{"type": "${text}", "params": {"${OPERANDS.get(text)}": `
+  if (text === '(') return OPERANDS.has(before) ? '' : undefined
+  if (text === ')') return '}}'
+  if (text === ',') return /^[}\])]$/.test(next) ? '' : ', '
+  if (text === ':') return ': '
+  return /^([{}[\]]|true|false|null)$/.test(text) ? text : undefined
+}
+
+function numberOf(text: string): string | undefined {
+  const number = Number(text.replaceAll('_', ''))
+  return Number.isFinite(number) ? String(number) : undefined
+}
+
+function quoted(text: string): string | undefined {
+  const isClosed = text.length > 1 && text.at(-1) === text[0]
+  if (!isClosed || (text.startsWith('`') && text.includes('${'))) return undefined
+  const plain = text
+    .slice(1, -1)
+    .replaceAll(ESCAPE, (_, code: string | undefined, letter: string) =>
+      code === undefined ? (ESCAPED[letter] ?? letter) : String.fromCharCode(Number.parseInt(code, 16)),
+    )
+  return JSON.stringify(plain)
+}
+
+const MACHINE = '/spec/machine'
+const OPTIONS = '/spec/with'
+
+/**
+ * A machine alone, as editors of statecharts export it, as the policy that declares it. Its name is its `id`, or else
+ * that of its file; its options stand in `meta.with`. Every other document comes back as it is.
+ */
+export function machineAsDocument(read: ReadDocument, file: string): ReadDocument {
+  const { value } = read
+  if (!isFields(value) || !('states' in value) || 'kind' in value) return read
+  const { id, meta } = value as Readonly<Record<string, ReadValue>>
+  const options = isFields(meta) ? (meta as Readonly<Record<string, ReadValue>>)['with'] : undefined
+  const stem = file.split(/[\\/]/).at(-1)?.split('.')[0] ?? ''
+  const name = (typeof id === 'string' && nameFrom(id)) || nameFrom(stem.replaceAll('_', '-')) || 'machine'
+  const spec = { machine: value, ...(options === undefined ? {} : { with: options }) }
+  const written = (pointer: string): string => {
+    if (pointer.startsWith(MACHINE)) return pointer.slice(MACHINE.length)
+    if (pointer.startsWith(OPTIONS)) return `/meta/with${pointer.slice(OPTIONS.length)}`
+    return pointer === '/metadata/name' && id !== undefined ? '/id' : ''
+  }
+  return {
+    ...read,
+    value: { apiVersion: API_VERSION, kind: 'Policy', metadata: { name }, spec },
+    lineOf: pointer => read.lineOf(written(pointer)),
+    written,
+  }
+}
+
+function nameFrom(text: string): string {
+  const plain = text.slice(0, NAME_LENGTH_MAX).toLowerCase()
+  return plain.replaceAll(/[^a-z0-9_]+/g, '-').replaceAll(/^[-_]+|[-_]+$/g, '')
+}

@@ -1,0 +1,46 @@
+import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { RuleExample, RuleSpec } from './document-kind.ts'
+import type { Problem } from './problems.ts'
+import { answersOf, expressionFault, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'
+
+/** What is wrong with a rule: its expression, or the first example that does not come true. */
+export function checkRule({ expression, examples = [] }: RuleSpec): readonly Problem[] {
+  const fault = expressionFault(expression)
+  if (fault !== undefined)
+    return [{ pointer: '/spec/expression', message: `invalid CEL expression: ${fault}` }]
+  for (const [index, example] of examples.entries()) {
+    const problem = exampleProblem(expression, example)
+    if (problem !== undefined)
+      return [{ pointer: `/spec/examples/${index}`, message: `${JSON.stringify(example.name)}: ${problem}` }]
+  }
+  return []
+}
+
+/** Undefined when the example comes true. An error denies an order, but an author should hear of it. */
+export function exampleProblem(expression: string, example: RuleExample): string | undefined {
+  const isAsked = example.plan?.deletion !== true || mayRead(expression, ['plan'])
+  const [answer = true] = isAsked ? answersOf([expression], factsOf(example)) : []
+  const expected = `expected the rule to ${example.expect} this example`
+  if (typeof answer !== 'boolean') return `${expected}, but evaluation failed: ${answer.fault}`
+  if (answer === (example.expect === 'allow')) return undefined
+  return `${expected}, but the rule ${answer ? 'allows' : 'denies'} it`
+}
+
+/** What an example leaves out is empty. */
+function factsOf({ deployment, offer, plan = {}, by }: RuleExample): RuleFacts {
+  const uses = deployment?.['uses'] ?? offer?.['name'] ?? ''
+  const changes: readonly ResourceChange[] = plan.changes ?? []
+  return {
+    deployment: { path: '', uses, with: {}, labels: {}, for: [], share: [], prefix: '', ...deployment },
+    offer: { name: uses, version: 1, engine: '', owner: '', labels: {}, ...offer },
+    plan: planFacts(
+      {
+        counts: countChanges(changes),
+        changes,
+        notes: (plan.notes ?? []).map(note => ({ text: '', ...note })),
+      },
+      plan.deletion ?? false,
+    ),
+    by: { name: '', teams: [], ...by },
+  }
+}

@@ -1,0 +1,59 @@
+import { BOUND_LABELS_MAX } from '../../../actors/vocabulary/node-labels.ts'
+import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
+import type { DocumentKind } from './document-kind.ts'
+import { closed, type Schema } from './json-schema.ts'
+import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'
+
+/** What every manifest document says of its version. */
+export const API_VERSION = 'konorkestra/v1'
+
+const SEGMENT = '[a-z0-9]([a-z0-9._-]{0,126}[a-z0-9])?'
+
+/** As `isName` says; `expected` is what a message asks for. */
+export const nameSchema = {
+  type: 'string',
+  minLength: 1,
+  maxLength: NAME_LENGTH_MAX,
+  pattern: `^${SEGMENT}$`,
+  description: 'Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit.',
+} as const
+
+/** As `isPath` says. */
+export const pathSchema = {
+  type: 'string',
+  minLength: 2,
+  maxLength: PATH_LENGTH_MAX,
+  pattern: `^(/${SEGMENT})+$`,
+  description: 'A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.',
+} as const
+
+const ownerSchema = {
+  ...pathSchema,
+  description:
+    'The path of the Namespace whose roles and approval rules apply to this resource, for example `/bank`.',
+} as const
+
+const labelsSchema = {
+  type: 'object',
+  maxProperties: LABELS_MAX,
+  propertyNames: nameSchema,
+  additionalProperties: { type: 'string', maxLength: LABEL_LENGTH_MAX },
+} as const
+
+/** What a token binds, and what a group selects by. */
+export const nodeLabelsSchema = {
+  ...labelsSchema,
+  minProperties: 1,
+  maxProperties: BOUND_LABELS_MAX,
+} as const
+
+/** The schema of a whole document of a kind. */
+export function documentSchema({ kind, namedBy, spec, isOwnable }: DocumentKind): Schema {
+  const named = { [namedBy]: namedBy === 'name' ? nameSchema : pathSchema }
+  return closed({
+    apiVersion: { const: API_VERSION },
+    kind: { const: kind },
+    metadata: closed(named, { labels: labelsSchema, ...(isOwnable === true && { namespace: ownerSchema }) }),
+    spec,
+  })
+}

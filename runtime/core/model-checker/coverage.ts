@@ -1,0 +1,142 @@
+import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../../actors/vocabulary/chart.ts'
+import { edgesOf } from '../drawing/draw-chart.ts'
+import { createMachineOf, type ChartMachine } from '../kernel/machine.ts'
+
+/** What the plays of a machine have left out. States are named by their paths. */
+export interface Gaps {
+  /** No transition leads there. */
+  readonly orphans: readonly string[]
+  /** Transitions lead there, and no play took one: nothing is known of what follows. */
+  readonly unplayed: readonly string[]
+  /** Guards that let it commit, and were asked and never true. */
+  readonly untried: readonly string[]
+  /** Sentences on guards that never came out both ways, and on states that the options leave out. */
+  readonly remarks: readonly string[]
+}
+
+interface WatchedGuard {
+  readonly name: string
+  readonly where: string
+  readonly path: string
+  readonly commits: boolean
+  readonly outcomes: Set<boolean>
+}
+
+type Transitions = NonNullable<StateConfig['always']>
+type Guard = (context: never, event: never, params: unknown) => boolean
+
+/** Their answers are the same in every play, by design. */
+const CONSTANT_GUARDS = ['option-is', 'option-given']
+
+/** A policy's machine that decides as ever, and notes which states it enters and what each guard answers. */
+export class Coverage {
+  readonly machine: ChartMachine
+  readonly #chart: AnyChart
+  readonly #states = new Map<string, StateConfig>()
+  readonly #entered = new Set<string>()
+  readonly #guards: WatchedGuard[] = []
+
+  constructor(chart: AnyChart) {
+    this.#chart = chart
+    const watched = (context: never, event: never, { place, guard }: { place: number; guard: NamedRef }) => {
+      const { type, params = {} } = typeof guard === 'string' ? { type: guard } : guard
+      const outcome = (chart.guards[type] as Guard)(context, event, params)
+      this.#guards[place]?.outcomes.add(outcome)
+      return outcome
+    }
+    const entered = (_: never, __: never, { path }: { path: string }) => {
+      this.#entered.add(path)
+      return []
+    }
+    this.machine = createMachineOf({
+      ...chart,
+      config: this.#watch(chart.config, ''),
+      guards: { ...chart.guards, watched },
+      instructions: { ...chart.instructions, entered },
+    })
+  }
+
+  gaps(): Gaps {
+    const all = edgesOf(this.#chart.config)
+    const edges = all.filter(({ to }) => to !== '')
+    // Where the options leave out every state that asks for checks, there never is a verdict.
+    const asking = all.filter(({ actions }) => actions.some(action => action.startsWith('check')))
+    const isUnchecked = asking.length > 0 && !asking.some(({ from }) => this.#entered.has(from))
+    const constant = [...CONSTANT_GUARDS, ...(isUnchecked ? ['verdict-is'] : [])]
+    const guards = this.#guards.filter(
+      ({ name, path }) => !constant.includes(name) && this.#entered.has(path),
+    )
+    const byOption = new Set(
+      edges
+        .filter(({ guard }) => constant.some(name => guard.includes(name)))
+        .map(({ from, event }) => `${from} ${event}`),
+    )
+    const linked = this.#reachable([''], edges)
+    const fixed = edges.filter(({ from, event }) => !byOption.has(`${from} ${event}`))
+    const expected = this.#reachable([...this.#entered], fixed)
+    const left = [...this.#states.keys()].filter(path => !this.#entered.has(path))
+    const optional = left.filter(path => linked.has(path) && !expected.has(path))
+    return {
+      orphans: left.filter(path => !linked.has(path)),
+      unplayed: left.filter(path => linked.has(path) && expected.has(path)),
+      untried: guards
+        .filter(({ commits, outcomes }) => commits && outcomes.has(false) && !outcomes.has(true))
+        .map(({ name, where }) => `the guard ${name} in ${where}`),
+      remarks: [
+        ...guards.flatMap(remarkOn),
+        ...optional.map(path => `with these options, no run reaches the state ${path}`),
+      ],
+    }
+  }
+
+  #watch(state: StateConfig, path: string): StateConfig {
+    this.#states.set(path, state)
+    const where = path === '' ? 'the root state' : `the state ${path}`
+    const watchOne = (one: TransitionConfig | string): TransitionConfig => {
+      if (typeof one === 'string') return { target: one }
+      if (one.guard === undefined) return one
+      const name = typeof one.guard === 'string' ? one.guard : one.guard.type
+      const commits = [one.actions ?? []]
+        .flat()
+        .some(ref => (typeof ref === 'string' ? ref : ref.type) === 'commit')
+      const place = this.#guards.push({ name, where, path, commits, outcomes: new Set() }) - 1
+      return { ...one, guard: { type: 'watched', params: { place, guard: one.guard } } }
+    }
+    const watchAll = (transitions: Transitions) => [transitions].flat().map(watchOne)
+    const table = <In, Out>(of: Readonly<Record<string, In>>, map: (value: In, name: string) => Out) =>
+      Object.fromEntries(Object.entries(of).map(([name, value]) => [name, map(value, name)]))
+    const { entry = [], always, on, after, states } = state
+    return {
+      ...state,
+      entry: [{ type: 'entered', params: { path } }, ...[entry].flat()],
+      ...(always && { always: watchAll(always) }),
+      ...(on && { on: table(on, watchAll) }),
+      ...(after && { after: table(after, watchAll) }),
+      ...(states && { states: table(states, (child, name) => this.#watch(child, below(path, name))) }),
+    }
+  }
+
+  /** The states that these edges lead to, with those that are entered along with them. */
+  #reachable(from: readonly string[], edges: readonly { from: string; to: string }[]): ReadonlySet<string> {
+    const found = new Set(from)
+    for (const path of found) {
+      const { type, initial, states = {} } = this.#states.get(path) ?? {}
+      const inner = type === 'parallel' ? Object.keys(states) : initial === undefined ? [] : [initial]
+      for (const name of inner) found.add(below(path, name))
+      found.add(path.slice(0, Math.max(0, path.lastIndexOf('.'))))
+      for (const edge of edges) if (edge.from === path) found.add(edge.to)
+    }
+    return found
+  }
+}
+
+/** A guard that was never asked lies behind a transition that is always taken. */
+function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
+  if (outcomes.size === 2) return []
+  const what = outcomes.size === 0 ? 'evaluated' : String(!outcomes.has(true))
+  return [`the guard ${name} in ${where} was never ${what}`]
+}
+
+function below(path: string, name: string): string {
+  return path === '' ? name : `${path}.${name}`
+}

@@ -1,0 +1,157 @@
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { canonicalForm } from '../manifest/canonical-entries.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { compareText } from './compare-text.ts'
+import {
+  type Committed,
+  type Desired,
+  type Head,
+  NO_ENTRIES_DIGEST,
+  NOTHING,
+  type Observed,
+  observedIn,
+  type PinVector,
+} from './observed.ts'
+import type { PlannedHead } from './plan.ts'
+
+/** The heads as they stand when the job's ConfigSets are declared. */
+export interface DeclaredHeads {
+  /** Every path that the job declares or removes. */
+  readonly touched: ReadonlySet<string>
+  readonly planned: readonly PlannedHead[]
+  /** Entries that only the job's documents hold yet. */
+  readonly entries: ReadonlyMap<Digest, Entries>
+  headOf(path: string): Head | undefined
+  /** What a group gets of a path that the job does not name: its head, or what runs where that was taken back. */
+  standingOf(path: string): Head | undefined
+}
+
+/**
+ * Lays the job's ConfigSets over the observed heads. New entries give the next version; entries that are
+ * already the head give no new one, so that declaring twice is declaring once.
+ */
+export function declareHeads(desired: Desired, observed: Observed): DeclaredHeads {
+  const moved = new Map<string, Head>()
+  const entries = new Map<Digest, Entries>()
+  const headOf = (path: string): Head | undefined =>
+    moved.get(path) ?? (Object.hasOwn(observed.heads, path) ? observed.heads[path] : undefined)
+  for (const document of desired.documents) {
+    if (document.kind !== 'ConfigSet') continue
+    const digest = canonicalForm(document.entries).digest
+    entries.set(digest, document.entries)
+    const isRedeclared = desired.redeclared?.includes(document.path) === true
+    moved.set(document.path, nextHead(digest, headOf(document.path), isRedeclared))
+  }
+  for (const path of desired.removed) {
+    const head = headOf(path)
+    if (head !== undefined && 'digest' in head)
+      moved.set(path, { version: head.version + 1, tombstone: true })
+  }
+  const touched = new Set([...desired.touched, ...desired.removed, ...moved.keys()])
+  const standingOf = (path: string): Head | undefined =>
+    touched.has(path) ? headOf(path) : (observed.standing?.[path] ?? headOf(path))
+  return { touched, planned: plannedHeads(touched, headOf), entries, headOf, standingOf }
+}
+
+function nextHead(digest: Digest, head: Head | undefined, isRedeclared: boolean): Head {
+  if (!isRedeclared && head !== undefined && 'digest' in head && head.digest === digest) return head
+  return { version: (head?.version ?? 0) + 1, digest }
+}
+
+function plannedHeads(
+  touched: ReadonlySet<string>,
+  headOf: (path: string) => Head | undefined,
+): PlannedHead[] {
+  const planned: PlannedHead[] = []
+  for (const path of [...touched].sort(compareText)) {
+    const head = headOf(path)
+    if (head === undefined) continue
+    planned.push({ path, version: head.version, digest: 'digest' in head ? head.digest : null })
+  }
+  return planned
+}
+
+/** A group as the job declares it. */
+export interface DeclaredGroup {
+  readonly sets: readonly string[]
+  readonly policy: string
+  /** Whether the job makes the group or changes its list of sets. */
+  readonly relayered: boolean
+}
+
+/** The groups that the job declares, whether the observed state holds that already or not. */
+export function declareGroups(desired: Desired, observed: Observed): Map<string, DeclaredGroup> {
+  const groups = new Map<string, DeclaredGroup>()
+  for (const name of desired.relayered) {
+    const group = observedIn(observed, name)
+    if (group !== undefined) groups.set(name, { sets: group.sets, policy: group.policy, relayered: true })
+  }
+  for (const document of desired.documents) {
+    if (document.kind !== 'Group') continue
+    const { name, sets, policy } = document
+    const before = observedIn(observed, name)?.sets
+    const relayered = groups.has(name) || before === undefined || !sameOrder(before, sets)
+    groups.set(name, { sets, policy, relayered })
+  }
+  return groups
+}
+
+/** Names of the groups that the job makes, relayers, or whose paths it touches, in order. */
+export function concernedGroups(
+  declared: ReadonlyMap<string, DeclaredGroup>,
+  observed: Observed,
+  { touched }: Pick<DeclaredHeads, 'touched'>,
+): string[] {
+  const names = new Set<string>()
+  for (const [name, { relayered }] of declared) if (relayered) names.add(name)
+  for (const [name, group] of Object.entries(observed.groups)) {
+    const touches = (path: string): boolean => touched.has(path)
+    if (group.sets.some(touches) || group.committed?.sets.some(touches) || group.committed?.isAdopted)
+      names.add(name)
+  }
+  return [...names].sort(compareText)
+}
+
+function sameOrder(left: readonly string[], right: readonly string[]): boolean {
+  return left.length === right.length && left.every((path, index) => path === right[index])
+}
+
+/**
+ * The entries that `compilePlan` will ask for, so that a caller can load them first and compile without
+ * waiting. Those that the job's own documents hold are not among them.
+ */
+export function digestsNeeded(desired: Desired, observed: Observed): Digest[] {
+  const heads = declareHeads(desired, observed)
+  const declared = declareGroups(desired, observed)
+  const needed = new Set<Digest>()
+  for (const name of concernedGroups(declared, observed, heads)) {
+    const group = observedIn(observed, name)
+    addPins(group?.committed ?? NOTHING, needed)
+    for (const path of declared.get(name)?.sets ?? group?.sets ?? []) {
+      for (const head of [heads.headOf(path), heads.standingOf(path)])
+        if (head !== undefined && 'digest' in head) needed.add(head.digest)
+    }
+  }
+  return ordered(needed, digest => !heads.entries.has(digest))
+}
+
+/** As `digestsNeeded`, for `planRetry`. */
+export function digestsOfGroup(group: string, observed: Observed): Digest[] {
+  const found = observedIn(observed, group)
+  const needed = new Set<Digest>()
+  addPins(found?.committed ?? NOTHING, needed)
+  for (const path of found?.sets ?? []) {
+    const head = observed.heads[path]
+    if (head !== undefined && 'digest' in head) needed.add(head.digest)
+  }
+  return ordered(needed, () => true)
+}
+
+function addPins(vector: PinVector | Committed, needed: Set<Digest>): void {
+  if ('isAdopted' in vector) needed.add(vector.digest)
+  for (const { digest } of Object.values(vector.pins)) needed.add(digest)
+}
+
+function ordered(needed: ReadonlySet<Digest>, wanted: (digest: Digest) => boolean): Digest[] {
+  return [...needed].filter(digest => digest !== NO_ENTRIES_DIGEST && wanted(digest)).sort(compareText)
+}

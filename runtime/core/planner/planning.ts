@@ -1,0 +1,165 @@
+import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { JobDocument } from '../../../actors/job/context.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { compareText } from './compare-text.ts'
+import {
+  ADOPTED_LAYER,
+  type Bundle,
+  diffEntries,
+  type EntryDiff,
+  type Layer,
+  layerEntries,
+  resolveBundle,
+} from './resolve-bundle.ts'
+import {
+  type Committed,
+  type EntriesOf,
+  NO_ENTRIES,
+  NO_ENTRIES_DIGEST,
+  type ObservedGroup,
+  type PinVector,
+} from './observed.ts'
+import {
+  PLAN_VERSION,
+  type Plan,
+  type PlanKind,
+  type PlannedGroup,
+  type PlannedHead,
+  type StepBody,
+  sealPlan,
+} from './plan.ts'
+
+/** A plan with what it was made from: bundles to store, and what a person wants to see before agreeing. */
+export interface Compiled {
+  readonly plan: Plan
+  /** Each different bundle once; the blobs that must be durable before a record names the plan. */
+  readonly bundles: readonly Bundle[]
+  /** One for each group of the plan, in its order. Not covered by the digest. */
+  readonly explanations: readonly GroupExplanation[]
+  /** What rollouts are born from, one for each group of the plan, in its order. */
+  readonly groupPlans: readonly GroupPlan[]
+}
+
+export interface GroupExplanation {
+  readonly group: string
+  readonly diff: readonly EntryDiff[]
+  /** The layers that the group has committed, and the layers that the plan gives it. */
+  readonly before: readonly Layer[]
+  readonly after: readonly Layer[]
+}
+
+/** One group whose vector moves, before its bundle is known. */
+export interface GroupMove extends PinVector, Pick<PlannedGroup, 'group' | 'touched' | 'held'> {
+  readonly observed: ObservedGroup | undefined
+  readonly policy: ResolvedPolicy
+}
+
+export interface Planning {
+  readonly kind: PlanKind
+  readonly heads: readonly PlannedHead[]
+  readonly documents?: readonly JobDocument[]
+  readonly moves: readonly GroupMove[]
+  readonly unchanged: readonly string[]
+  readonly entriesOf: EntriesOf
+}
+
+/** Resolves the moved groups and seals the plan. Groups that layer the same versions share one bundle. */
+export function finishPlan(planning: Planning): Compiled {
+  const bundles = new Map<string, Bundle>()
+  const groups: PlannedGroup[] = []
+  const explanations: GroupExplanation[] = []
+  const groupPlans: GroupPlan[] = []
+  for (const move of planning.moves.toSorted((a, b) => compareText(a.group, b.group))) {
+    const key = move.sets.map(path => `${path} ${move.pins[path]?.digest ?? ''}`).join('\n')
+    const after = layersOf(move, planning.entriesOf)
+    const bundle = bundles.get(key) ?? resolveBundle(move.group, after)
+    bundles.set(key, bundle)
+    const committed = move.observed?.committed
+    const before = committed ? layersBefore(committed, planning.entriesOf) : []
+    const diff = diffEntries(layerEntries(before), bundle.effective)
+    groups.push(planGroup(move, bundle, diff))
+    groupPlans.push(groupPlanOf(move, bundle))
+    explanations.push({ group: move.group, diff, before, after })
+  }
+  const { documents = [] } = planning
+  const plan = sealPlan({
+    v: PLAN_VERSION,
+    kind: planning.kind,
+    heads: planning.heads,
+    ...(documents.length === 0 ? {} : { documents }),
+    groups,
+    unchanged: planning.unchanged,
+    steps: groups.map(rolloutStep),
+  })
+  const byDigest = new Map([...bundles.values()].map(bundle => [bundle.digest, bundle]))
+  return { plan, bundles: [...byDigest.values()], explanations, groupPlans }
+}
+
+function planGroup(move: GroupMove, bundle: Bundle, diff: readonly EntryDiff[]): PlannedGroup {
+  const { group, observed, sets, pins, touched, held } = move
+  const base = observed?.committed ?? null
+  const count = (op: EntryDiff['op']): number =>
+    diff.reduce((sum, entry) => sum + (entry.op === op ? 1 : 0), 0)
+  return {
+    group,
+    base: base === null ? null : { revision: base.revision, digest: base.digest },
+    generation: {
+      revision: (observed?.lastRevision ?? 0) + 1,
+      digest: bundle.digest,
+      sizeBytes: bundle.sizeBytes,
+      keys: bundle.keys,
+    },
+    restores: null,
+    sets,
+    pins,
+    touched,
+    policy: { name: move.policy.name, digest: move.policy.digest },
+    changes: { added: count('added'), changed: count('changed'), removed: count('removed') },
+    held,
+  }
+}
+
+function groupPlanOf(
+  { group, observed, sets, pins, policy }: GroupMove,
+  { digest, sizeBytes }: Bundle,
+): GroupPlan {
+  return { group, base: observed?.committed?.revision ?? null, digest, sizeBytes, sets, pins, policy }
+}
+
+/** Groups do not wait for each other: rolling out is per group. */
+function rolloutStep({ group }: PlannedGroup): StepBody {
+  return {
+    id: `rollout-${group}`,
+    kind: 'rollout',
+    target: `group/${group}`,
+    class: 'idempotent-set',
+    needs: [],
+  }
+}
+
+/** The layers of a vector, in order. `KONOR_PLAN_ENTRIES_MISSING` when a pinned version is not at hand. */
+export function layersOf(vector: PinVector, entriesOf: EntriesOf): Layer[] {
+  return vector.sets.map(path => ({ path, entries: entriesAt(vector, path, entriesOf) }))
+}
+
+/** What the nodes of a group have now. */
+function layersBefore(committed: Committed, entriesOf: EntriesOf): Layer[] {
+  const adopted = committed.isAdopted === true ? entriesOf(committed.digest) : undefined
+  return adopted === undefined ? layersOf(committed, entriesOf) : [{ path: ADOPTED_LAYER, entries: adopted }]
+}
+
+function entriesAt(vector: PinVector, path: string, entriesOf: EntriesOf): Entries {
+  const pin = vector.pins[path]
+  if (pin?.digest === NO_ENTRIES_DIGEST) return NO_ENTRIES
+  const entries = pin === undefined ? undefined : entriesOf(pin.digest)
+  if (entries !== undefined) return entries
+  const details = { path, version: pin?.version, digest: pin?.digest }
+  throw new KonorError(
+    'KONOR_PLAN_ENTRIES_MISSING',
+    `The entries of ${path} at version ${pin?.version} are not loaded`,
+    {
+      details,
+    },
+  )
+}

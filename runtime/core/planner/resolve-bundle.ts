@@ -1,0 +1,124 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { atLeastBytes, canonicalForm } from '../manifest/canonical-entries.ts'
+import { BUNDLE_BYTES_MAX, BUNDLE_KEYS_MAX } from '../manifest/manifest-bounds.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { compareText } from './compare-text.ts'
+
+/** The entries of one path, as one layer of a bundle. */
+export interface Layer {
+  readonly path: string
+  readonly entries: Entries
+}
+
+/** Stands for the path in a bundle that was adopted from the nodes: it does not say where its values came from. */
+export const ADOPTED_LAYER = '(adopted)'
+
+/** An effective value and the path it comes from. */
+export interface Effective {
+  readonly value: CborValue
+  readonly path: string
+}
+
+/** Key → what is effective. */
+export type EffectiveEntries = ReadonlyMap<string, Effective>
+
+/** What the processes of a group get: one canonical CBOR map of key → value. */
+export interface Bundle {
+  readonly bytes: Uint8Array
+  readonly digest: Digest
+  readonly sizeBytes: number
+  readonly keys: number
+  readonly effective: EffectiveEntries
+}
+
+/** The effective entries of ordered layers: a later layer overrides an earlier one. */
+export function layerEntries(layers: readonly Layer[]): EffectiveEntries {
+  const effective = new Map<string, Effective>()
+  for (const { path, entries } of layers) {
+    for (const key of Object.keys(entries)) effective.set(key, { value: entries[key] ?? null, path })
+  }
+  return effective
+}
+
+/**
+ * Resolves ordered layers to a group's bundle. `KONOR_BUNDLE_KEYS` past 10,000 keys, `KONOR_BUNDLE_BYTES`
+ * past 16 MiB; `KONOR_CBOR_UNSUPPORTED` for a value without a canonical form.
+ */
+export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
+  const effective = layerEntries(layers)
+  if (effective.size > BUNDLE_KEYS_MAX) {
+    const details = { group, bound: BUNDLE_KEYS_MAX, found: effective.size }
+    const message = `Group ${group} resolves to ${effective.size} keys, and the limit is ${BUNDLE_KEYS_MAX}`
+    throw new KonorError('KONOR_BUNDLE_KEYS', message, { details })
+  }
+  const map = mapOf(layers, effective)
+  refuseTooLarge(group, atLeastBytes(map))
+  const { bytes, digest } = canonicalForm(map)
+  refuseTooLarge(group, bytes.length)
+  return { bytes, digest, sizeBytes: bytes.length, keys: effective.size, effective }
+}
+
+/** What is effective, as one map. A single layer is that already, and its canonical form is known. */
+function mapOf(layers: readonly Layer[], effective: EffectiveEntries): Entries {
+  const [only] = layers
+  if (only !== undefined && layers.length === 1) return only.entries
+  // Without a prototype, so that no key means anything but itself.
+  const map = Object.create(null) as Record<string, CborValue>
+  for (const [key, { value }] of effective) map[key] = value
+  return map
+}
+
+function refuseTooLarge(group: string, sizeBytes: number): void {
+  if (sizeBytes <= BUNDLE_BYTES_MAX) return
+  const details = { group, bound: BUNDLE_BYTES_MAX, found: sizeBytes }
+  const message = `Group ${group} resolves to at least ${sizeBytes} bytes, and the limit is ${BUNDLE_BYTES_MAX}`
+  throw new KonorError('KONOR_BUNDLE_BYTES', message, { details })
+}
+
+/** One key that differs. `from` is the path whose value is effective afterwards; absent for a removed key. */
+export interface EntryDiff {
+  readonly key: string
+  readonly op: 'added' | 'changed' | 'removed'
+  readonly before?: CborValue
+  readonly after?: CborValue
+  readonly from?: string
+}
+
+/**
+ * What changes from one set of effective entries to another, by key. A key whose value stays while another
+ * path now provides it is no change: no process can see it. Secret references stay references; nothing
+ * resolves them here.
+ */
+export function diffEntries(before: EffectiveEntries, after: EffectiveEntries): EntryDiff[] {
+  const diffs: EntryDiff[] = []
+  for (const [key, { value, path }] of after) {
+    const old = before.get(key)
+    if (old === undefined) diffs.push({ key, op: 'added', after: value, from: path })
+    else if (!sameValue(old.value, value)) {
+      diffs.push({ key, op: 'changed', before: old.value, after: value, from: path })
+    }
+  }
+  for (const [key, { value }] of before) {
+    if (!after.has(key)) diffs.push({ key, op: 'removed', before: value })
+  }
+  return diffs.sort((a, b) => compareText(a.key, b.key))
+}
+
+/** Whether two values are the same with the order of their maps, which a reader may go by. */
+export function sameValue(left: CborValue, right: CborValue): boolean {
+  if (left === right) return true
+  if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return false
+  if (left instanceof Uint8Array || right instanceof Uint8Array) {
+    return left instanceof Uint8Array && right instanceof Uint8Array && Buffer.compare(left, right) === 0
+  }
+  if (Array.isArray(left) !== Array.isArray(right)) return false
+  // For both arrays and maps: the same keys, and the same value at each.
+  const a = left as Readonly<Record<string, CborValue>>
+  const b = right as Readonly<Record<string, CborValue>>
+  const keys = Object.keys(a)
+  const others = Object.keys(b)
+  if (keys.length !== others.length) return false
+  return keys.every((key, place) => key === others[place] && sameValue(a[key] ?? null, b[key] ?? null))
+}

@@ -1,0 +1,214 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { GroupView, NodeView, TokenView } from '../../../core/contract/views.ts'
+import { useAll } from '../../app/list.ts'
+import { go, useRoute, withQuery } from '../../app/route.ts'
+import { send } from '../../data/api.ts'
+import { useResource } from '../../data/resource.ts'
+import { useHindranceAt } from '../../data/session.ts'
+import { useUnsent } from '../../data/unsent.ts'
+import { Action } from '../../parts/action.tsx'
+import { DOTS, Field, Form, SecretText, useToldOnce, wordsIn } from '../../parts/form.tsx'
+import { Loaded } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { plural } from '../../parts/words.ts'
+import { boundBy, isLoopback, joinLine, type Machine, wrongIn } from './join-line.ts'
+
+interface Made {
+  readonly id: string
+  readonly token: string
+  readonly address?: string
+  /** Left out where groups select the machine by its labels. */
+  readonly group?: string
+  readonly machine: Machine
+}
+
+/** Stands in the place of a group, and is no name that one could have. */
+const BY_LABELS = '*'
+
+const LIFETIMES = [
+  ['1h', '1 hour'],
+  ['24h', '1 day'],
+  ['7d', '7 days'],
+] as const
+
+/** A token in a line to paste, and the nodes that join with it. */
+export function AddMachine() {
+  const groups = useAll<GroupView>('/groups')
+  return (
+    <Loaded of={groups}>
+      {({ items }) =>
+        items.length === 0 ? (
+          <p>
+            A node joins a group, and no groups exist yet. <a href="/begin/group">Create a group</a> first.
+          </p>
+        ) : (
+          <Joining groups={items.map(({ name }) => name)} />
+        )
+      }
+    </Loaded>
+  )
+}
+
+function Joining({ groups }: { readonly groups: readonly string[] }) {
+  const route = useRoute()
+  const wanted = [...groups, BY_LABELS].find(name => name === route.query.get('group'))
+  // With several groups, the first of the alphabet would be a guess at which values a machine gets.
+  const group = wanted ?? (groups.length === 1 ? groups[0] : undefined) ?? ''
+  const [typed, setTyped] = useState({ name: '', labels: '', namespace: '', uses: '1', expires: '1h' })
+  const field = (name: keyof typeof typed) => ({
+    value: typed[name],
+    set: (value: string) => setTyped({ ...typed, [name]: value }),
+  })
+  const [made, setMade] = useToldOnce<Made>()
+  useUnsent(made !== undefined)
+  const uses = Number(typed.uses)
+  const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
+  const isByLabels = group === BY_LABELS
+  const unnamed = isByLabels && machine.labels.length === 0 ? 'enter at least one label' : undefined
+  const make = async (): Promise<void> => {
+    const grant = isByLabels ? boundBy(machine, typed.namespace.trim()) : { group }
+    const token = await send<Made>('POST', '/tokens', { body: { ...grant, uses, expires: typed.expires } })
+    // Labels that the token binds need not be claimed in the line.
+    setMade(isByLabels ? { ...token, machine: { ...machine, labels: [] } } : { ...token, group, machine })
+  }
+  return (
+    <div class="making">
+      <Form
+        label={made === undefined ? 'Create join command' : 'Create another join command'}
+        isDone={made !== undefined}
+        denied={useHindranceAt(`group/${group}`)}
+        lacks={group === '' ? 'choose a group' : (unnamed ?? wrongIn(machine, uses))}
+        act={make}
+      >
+        <GroupField group={group} groups={groups} />
+        <div class="form-row">
+          <Field label="Name" hint="Defaults to the hostname." {...field('name')} />
+          <Field
+            label="Labels"
+            hint={isByLabels ? 'Example: role=web' : 'Optional. Example: zone=eu-1'}
+            {...field('labels')}
+          />
+        </div>
+        {isByLabels && (
+          <Field
+            label="Namespace"
+            hint="The Namespace that owns the node. Leave empty for a cluster-wide node."
+            {...field('namespace')}
+          />
+        )}
+        <div class="form-row">
+          <Field label="Uses" hint="How many nodes can join with this token." {...field('uses')} />
+          <Field
+            label="Expires after"
+            hint="Expiry does not affect nodes that have joined."
+            choices={LIFETIMES}
+            {...field('expires')}
+          />
+        </div>
+      </Form>
+      {made !== undefined && <Line key={made.id} made={made} />}
+    </div>
+  )
+}
+
+function GroupField({ group, groups }: { readonly group: string; readonly groups: readonly string[] }) {
+  const route = useRoute()
+  return (
+    <Field
+      label="Group"
+      value={group}
+      set={name => go(withQuery(route, { group: name }), { replace: true })}
+      choices={[
+        ...(group === '' ? [['', 'choose a group'] as const] : []),
+        ...groups.map(one => [one, one] as const),
+        [BY_LABELS, 'all groups that select the node’s labels'],
+      ]}
+    />
+  )
+}
+
+function Line({ made: { id, token, address, group, machine } }: { readonly made: Made }) {
+  const tokens = useAll<TokenView>('/tokens', { isOpen: () => true })
+  const known = tokens.data?.items.find(one => one.id === id)
+  const heading = useRef<HTMLHeadingElement>(null)
+  // On a narrow screen it stands below the form, out of sight.
+  useEffect(() => heading.current?.focus(), [])
+  const isGood = known === undefined || known.state === 'active'
+  return (
+    <section class="review" aria-label="Join command">
+      <h2 ref={heading} tabIndex={-1}>
+        {isGood
+          ? 'Run this command on the node'
+          : `This token is ${known.state === 'exhausted' ? 'used up' : known.state}`}
+      </h2>
+      {isGood && (
+        <>
+          <SecretText name="the command" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
+          <p class="quiet">
+            Install <code>konor</code> on the node first. The agent runs in the foreground. You cannot view
+            the token again after you leave this page.
+          </p>
+          {address !== undefined && isLoopback(address) && (
+            <p class="note warn">
+              Central advertises <code>{address}</code>, so this command works only on central’s own host. To
+              add other nodes, restart central with <code>--link</code> and <code>--gossip</code> on an
+              address that they can reach. Then create a new command.
+            </p>
+          )}
+        </>
+      )}
+      <div role="status">
+        <ul class="plain">
+          {known?.nodes?.map(name => (
+            <Joined key={name} name={name} group={group} />
+          ))}
+        </ul>
+        {known?.state === 'active' && (
+          <p>
+            <Status is="waiting" tone="busy" /> for{' '}
+            {plural(known.uses - known.used, known.used > 0 ? 'more node' : 'node')} to join{' '}
+            {group ?? 'by labels'}.
+          </p>
+        )}
+      </div>
+      {known?.state === 'active' && (
+        <div class="actions">
+          <Action
+            verb="revoke"
+            object={`token ${id}`}
+            label="Revoke"
+            effect="No more nodes can join with this token. Nodes that have joined are not affected."
+            command={`konor token revoke ${id}`}
+            act={() => send('DELETE', `/tokens/${encodeURIComponent(id)}`)}
+          />
+          <span>
+            Expires at <Time at={known.expiresAt} />
+          </span>
+        </div>
+      )}
+      {known !== undefined && known.used > 0 && (
+        <p>
+          Next, start a process with this configuration on the node:{' '}
+          <code>konor run --group {group ?? 'GROUP'} -- COMMAND</code>
+        </p>
+      )}
+    </section>
+  )
+}
+
+function Joined({ name, group }: { readonly name: string; readonly group: string | undefined }) {
+  const path = `/nodes/${encodeURIComponent(name)}`
+  const activeIn = (node: NodeView | undefined): number | null =>
+    node?.groups.find(one => one.group === group)?.active ?? null
+  const { data } = useResource<NodeView>(path, {
+    isOpen: node => (group === undefined ? node?.lifecycle !== 'operating' : activeIn(node) === null),
+  })
+  const active = activeIn(data)
+  return (
+    <li>
+      <a href={path}>{name}</a> joined{active !== null && ` and received revision ${active}`}.{' '}
+      {data !== undefined && <Status is={data.liveness === 'alive' ? data.lifecycle : data.liveness} />}
+    </li>
+  )
+}

@@ -1,0 +1,65 @@
+import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isMap } from '../catalog/form-fields.ts'
+
+type Json = Readonly<Record<string, unknown>>
+
+/** A manifest, as a form makes it. */
+export interface Declared {
+  readonly apiVersion: 'konorkestra/v1'
+  readonly kind: string
+  readonly metadata: { readonly name: string } | { readonly path: string }
+  readonly spec: Json
+}
+
+export function documentOf(kind: string, metadata: Declared['metadata'], spec: Json): Declared {
+  return { apiVersion: 'konorkestra/v1', kind, metadata, spec }
+}
+
+/** The same without the entries and options that look like secrets. */
+export function coveredDocument(document: Declared): Declared {
+  const covered = (members: Json): Json =>
+    Object.fromEntries(Object.entries(members).map(([key, one]) => [key, looksSecret(key, one) ? '…' : one]))
+  const spec = Object.entries(document.spec).map(([name, one]) => [name, isMap(one) ? covered(one) : one])
+  return { ...document, spec: Object.fromEntries(spec) as Json }
+}
+
+/** One option of a built-in policy, from its JSON Schema. */
+export interface Option {
+  readonly name: string
+  readonly about: string | undefined
+  readonly choices: readonly string[] | undefined
+  /** What holds when its field is empty, as one would type it. */
+  readonly fallback: string | undefined
+  readonly isText: boolean
+  readonly isList: boolean
+}
+
+export function optionsOf(schema: Json, defaults: Json): readonly Option[] {
+  return Object.entries(isMap(schema['properties']) ? schema['properties'] : {}).map(([name, given]) => {
+    const { description, enum: choices, type } = isMap(given) ? given : ({} as Json)
+    return {
+      name,
+      about: typeof description === 'string' ? description : undefined,
+      choices: Array.isArray(choices) ? choices.map(String) : undefined,
+      fallback: defaults[name] === undefined ? undefined : optionText(defaults[name]),
+      isText: type === 'string',
+      isList: type === 'array',
+    }
+  })
+}
+
+function optionText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(optionText).join(', ')
+  return typeof value === 'string' ? value : JSON.stringify(value)
+}
+
+/** What is typed, read as in a manifest by `parse`; a list needs no brackets. Throws what cannot be read. */
+export function optionValue(
+  { isText, isList }: Option,
+  typed: string,
+  parse: (yaml: string) => unknown,
+): unknown {
+  const text = typed.trim()
+  if (isText) return text
+  return parse(isList && !text.startsWith('[') ? `[${text}]` : text)
+}

@@ -1,0 +1,141 @@
+import type { Page } from '../../../core/contract/views.ts'
+import { useKept } from '../../data/kept.ts'
+import { useResource } from '../../data/resource.ts'
+import { useHindranceAt } from '../../data/session.ts'
+import { Field } from '../../parts/form.tsx'
+import { namesText, pathHref, plural } from '../../parts/words.ts'
+import { isTypedSecret, type TypedText, VALUE_TYPES, type ValueType, valueOf } from '../config/typed-value.ts'
+import { Declare } from './declare.tsx'
+import { documentOf } from './documents.ts'
+
+interface Row extends TypedText {
+  readonly key: string
+  /** Its value looked like a secret, and did not outlive the page. */
+  readonly isDropped?: boolean
+}
+
+interface Draft {
+  readonly path: string
+  readonly rows: readonly Row[]
+}
+
+const EMPTY_ROW: Row = { key: '', type: 'text', text: '' }
+/** A longer text is scrolled. */
+const ROWS_MAX = 12
+
+export function NewSet() {
+  const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useKept<Draft>('new/config')
+  // The path may not be typed yet, so any schema might seal any value.
+  const maySeal = useResource<Page<unknown>>('/schemas?limit=1').data?.items.length !== 0
+  const change = (part: Partial<Draft>): void => {
+    const next = { ...draft, ...part }
+    const rows = next.rows.map(row =>
+      hasSecret(row) || (maySeal && row.text !== '') ? { ...row, text: '', isDropped: true } : row,
+    )
+    keep(next, { ...next, rows })
+  }
+  const path = draft.path.trim()
+  const rows = draft.rows.filter(({ key, text }) => key !== '' || text !== '')
+  const entries = rows.flatMap(row => {
+    const read = valueOf(row)
+    return 'wrong' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
+  })
+  const secrets = rows.filter(hasSecret).map(({ key }) => key)
+  const denied = useHindranceAt(`configset${path.startsWith('/') ? path : '/'}`)
+  return (
+    <Declare
+      document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
+      href={pathHref(path)}
+      asked={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
+      denied={denied}
+      lacks={/^(\/[^/]+)+$/.test(path) ? wrongIn(rows) : 'enter a path such as /shop/web'}
+      effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}
+      done={() => keep(undefined)}
+    >
+      <Field label="Path" hint="Example: /shop/web" value={draft.path} set={text => change({ path: text })} />
+      <fieldset>
+        <legend>Values</legend>
+        {draft.rows.map((row, at) => (
+          <EntryRow
+            key={at}
+            row={row}
+            number={at + 1}
+            edit={next => change({ rows: draft.rows.with(at, next) })}
+            remove={() => change({ rows: draft.rows.toSpliced(at, 1) })}
+          />
+        ))}
+        <div>
+          <button type="button" onClick={() => change({ rows: [...draft.rows, EMPTY_ROW] })}>
+            Add a key
+          </button>
+        </div>
+      </fieldset>
+      {secrets.length > 0 && (
+        <p class="note warn">
+          Possible secrets: {namesText(secrets)}. Central stores them in plain text unless a schema seals
+          them. To seal a value yourself, omit it here and add it later on the ConfigSet’s page.
+        </p>
+      )}
+    </Declare>
+  )
+}
+
+function hasSecret(row: Row): boolean {
+  return row.text !== '' && isTypedSecret(row.key, row)
+}
+
+function wrongIn(rows: readonly Row[]): string | undefined {
+  const keys = rows.map(({ key }) => key.trim())
+  if (keys.includes('')) return 'every value needs a key'
+  const twice = keys.find((key, at) => keys.indexOf(key) !== at)
+  if (twice !== undefined) return `the key ${twice} appears twice`
+  const dropped = rows.find(({ isDropped }) => isDropped)
+  if (dropped !== undefined) return `the value of ${dropped.key} was not saved, so enter it again`
+  const wrong = rows.find(row => 'wrong' in valueOf(row))
+  return wrong && `the value of ${wrong.key} does not match the type “${wrong.type}”`
+}
+
+interface EntryRowProps {
+  readonly row: Row
+  readonly number: number
+  readonly edit: (row: Row) => void
+  readonly remove: () => void
+}
+
+function EntryRow({ row, number, edit, remove }: EntryRowProps) {
+  return (
+    <div class="form-entry">
+      <input
+        aria-label={`Key ${number}`}
+        placeholder="key"
+        autocomplete="off"
+        autocapitalize="off"
+        spellcheck={false}
+        value={row.key}
+        onInput={event => edit({ ...row, key: event.currentTarget.value })}
+      />
+      <textarea
+        aria-label={`Value ${number}`}
+        placeholder={row.isDropped === true ? 'not saved: enter it again' : 'value'}
+        class={hasSecret(row) ? 'covered' : undefined}
+        autocomplete="off"
+        spellcheck={false}
+        rows={Math.min(ROWS_MAX, row.text.split('\n').length)}
+        value={row.text}
+        onInput={event => edit({ ...row, text: event.currentTarget.value, isDropped: false })}
+      />
+      <select
+        aria-label={`Type of value ${number}`}
+        value={row.type}
+        onChange={event => edit({ ...row, type: event.currentTarget.value as ValueType })}
+      >
+        {VALUE_TYPES.map(type => (
+          <option key={type}>{type}</option>
+        ))}
+      </select>
+      <button type="button" aria-label={`Remove key ${number}`} onClick={remove}>
+        Remove
+      </button>
+    </div>
+  )
+}

@@ -1,0 +1,161 @@
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { GitCopy } from './git-copy.ts'
+
+export const LINK = '120000'
+export const SUBMODULE = '160000'
+const FOLDER = '040000'
+/** As many as Linux follows in one path. */
+const LINKS_MAX = 40
+
+/** The repository, or one of its submodules. */
+export interface Module {
+  readonly url: string
+  readonly commit: string
+  /** Its folder in the repository; empty for the repository itself. */
+  readonly path: string
+}
+
+/** A file, folder, link or submodule. */
+export interface Entry {
+  readonly mode: string
+  readonly id: string
+  readonly sizeBytes: number
+  /** Where it is, by a path without links. */
+  readonly path: string
+  readonly module: Module
+  /** Of a folder. */
+  readonly children?: Map<string, Entry>
+}
+
+/** Where a path leads. */
+export interface Destination {
+  /** `server`: by a link with an absolute path. `outside`: above the root of the repository. */
+  readonly place: 'repository' | 'server' | 'outside'
+  /** Undefined where Git has nothing. */
+  readonly entry?: Entry | undefined
+  readonly path: string
+  /** The fewest folders below the root that the way had at any time: it tells which folders were left. */
+  readonly depth: number
+}
+
+/** The files of a commit as a clone with its submodules has them. A submodule is fetched when a path leads into it. */
+export class CommitFiles {
+  readonly #copy: GitCopy
+  readonly #root: Entry
+  readonly #submodules = new Map<string, Entry>()
+  readonly #texts = new Map<string, string>()
+
+  private constructor(copy: GitCopy, root: Entry) {
+    this.#copy = copy
+    this.#root = root
+  }
+
+  static async of(copy: GitCopy, url: string, commit: string): Promise<CommitFiles> {
+    return new CommitFiles(copy, await list(copy, { url, commit, path: '' }))
+  }
+
+  /** Follows `path` from the folder `from`, which has no links in its own path, as the system would. */
+  async find(path: string, from = ''): Promise<Destination> {
+    const way: (Entry | undefined)[] = [this.#root]
+    const names: string[] = []
+    const start = partsOf(from)
+    const rest = [...start, ...partsOf(path)]
+    let depth = start.length
+    let links = 0
+    for (let name = rest.shift(); name !== undefined; name = rest.shift()) {
+      if (name === '..') {
+        if (names.pop() === undefined) return { place: 'outside', path, depth: -1 }
+        way.pop()
+        depth = Math.min(depth, names.length)
+        continue
+      }
+      const entry = way.at(-1)?.children?.get(name)
+      if (entry?.mode !== LINK) {
+        way.push(entry && (await this.entered(entry)))
+        names.push(name)
+        continue
+      }
+      if (++links > LINKS_MAX) throw unfit(`the symbolic link ${entry.path} forms a loop`)
+      const target = await this.text(entry)
+      if (target.startsWith('/')) return { place: 'server', path: target, depth }
+      rest.unshift(...partsOf(target))
+    }
+    return { place: 'repository', entry: way.at(-1), path: names.join('/'), depth }
+  }
+
+  /** Of a file; of a link, its target. */
+  async text({ id }: Entry): Promise<string> {
+    const text = this.#texts.get(id) ?? (await this.#copy.read(['cat-file', 'blob', id]))
+    this.#texts.set(id, text)
+    return text
+  }
+
+  /** A submodule as the folder that it stands for; anything else as it is. */
+  async entered(entry: Entry): Promise<Entry> {
+    if (entry.mode !== SUBMODULE) return entry
+    const { id: commit, path } = entry
+    const known = this.#submodules.get(path)
+    if (known !== undefined) return known
+    const url = await this.#urlOf(entry)
+    try {
+      if (!(await this.#copy.hasWhole(commit))) {
+        const name = await this.#copy.read(['hash-object', '--stdin'], { input: path })
+        await this.#copy.fetch(url, commit, `refs/submodules/${name.trim()}`)
+      }
+    } catch (thrown) {
+      throw unfit(`cannot fetch the submodule ${path}: ${(thrown as Error).message}`, thrown)
+    }
+    const folder = await list(this.#copy, { url, commit, path })
+    this.#submodules.set(path, folder)
+    return folder
+  }
+
+  async #urlOf({ path, module }: Entry): Promise<string> {
+    const { stdout } = await this.#copy.run([
+      'config',
+      '-z',
+      '--list',
+      '--blob',
+      `${module.commit}:.gitmodules`,
+    ])
+    const settings = new Map(stdout.split('\0').map(line => line.split('\n', 2) as [string, string]))
+    const own = module.path === '' ? path : path.slice(module.path.length + 1)
+    const [key = ''] = [...settings].find(([name, value]) => name.endsWith('.path') && value === own) ?? []
+    const url = settings.get(key.replace(/path$/, 'url'))
+    if (url === undefined) throw unfit(`the submodule ${path} has no URL in .gitmodules`)
+    if (!/^\.\.?\//.test(url)) return url
+    // As Git reads `../theme.git`: beside the repository, also where that is `host:name`.
+    return partsOf(url).reduce(
+      (base, part) =>
+        part === '..' ? base.replace(/\/?[^/:]*$/, '') : `${base}${base.endsWith(':') ? '' : '/'}${part}`,
+      module.url.replace(/\/+$/, ''),
+    )
+  }
+}
+
+async function list(copy: GitCopy, module: Module): Promise<Entry> {
+  const id = (await copy.read(['rev-parse', `${module.commit}^{tree}`])).trim()
+  const root: Entry = { mode: FOLDER, id, sizeBytes: 0, path: module.path, module, children: new Map() }
+  const folders = new Map([['', root]])
+  for (const line of (await copy.read(['ls-tree', '-r', '-t', '-l', '-z', id])).split('\0')) {
+    const [, mode, id = '', size, own = ''] = /^(\d+) \w+ (\w+) +(\S+)\t(.+)$/s.exec(line) ?? []
+    if (mode === undefined) continue
+    const path = module.path === '' ? own : `${module.path}/${own}`
+    const children = mode === FOLDER ? { children: new Map() } : {}
+    const entry = { mode, id, sizeBytes: Number(size) || 0, path, module, ...children }
+    const cut = own.lastIndexOf('/')
+    folders.get(own.slice(0, Math.max(cut, 0)))?.children?.set(own.slice(cut + 1), entry)
+    if (mode === FOLDER) folders.set(own, entry)
+  }
+  return root
+}
+
+export function partsOf(path: string): string[] {
+  return path.split('/').filter(part => part !== '' && part !== '.')
+}
+
+/** Why one application cannot be made of a commit; the others go on. It may pass if its `cause` may. */
+export function unfit(message: string, cause?: unknown): KonorError {
+  const details = isKonorError(cause) ? cause.details : {}
+  return new KonorError('KONOR_APPS_FAILED', message, { details })
+}

@@ -1,0 +1,56 @@
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import { standardSigner } from '../webhook/delivery.ts'
+import { ByteCollector } from '../ports/byte-collector.ts'
+
+/** As much as GitHub sends. */
+const BODY_BYTES_MAX = 25 * 1024 * 1024
+/** A longer body is checked as it comes and not kept: it counts whatever branch it is about. */
+const KEPT_BYTES_MAX = 1024 * 1024
+
+export interface Delivery {
+  readonly isSigned: boolean
+  /** What was pushed to; undefined where the body does not say. */
+  readonly ref: string | undefined
+}
+
+/**
+ * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as
+ * GitLab did. Without a secret of ours nobody is believed. Undefined: it is too large.
+ */
+export async function deliveryOf(
+  headers: Readonly<Record<string, string | readonly string[] | undefined>>,
+  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  secret = '',
+): Promise<Delivery | undefined> {
+  const header = (name: string): string => String(headers[name] ?? '')
+  const plain = createHmac('sha256', secret)
+  const standard = standardSigner(secret, header('webhook-id'), header('webhook-timestamp'))
+  const kept = new ByteCollector()
+  let size = 0
+  for await (const part of body) {
+    size += part.length
+    if (size > BODY_BYTES_MAX) return undefined
+    for (const signer of [plain, standard]) signer.update(part)
+    if (size <= KEPT_BYTES_MAX) kept.add(part)
+  }
+  const [hex, signature] = [plain.digest('hex'), `v1,${standard.digest('base64')}`]
+  const hidden = (text: string): Buffer => createHmac('sha256', secret).update(text).digest()
+  const isEqual = (given: string, wanted: string): boolean => timingSafeEqual(hidden(given), hidden(wanted))
+  const isSigned =
+    isEqual(header('x-hub-signature-256').replace(/^sha256=/, ''), hex) ||
+    isEqual(header('x-gitea-signature'), hex) ||
+    isEqual(header('x-gitlab-token'), secret) ||
+    header('webhook-signature')
+      .split(' ')
+      .some(given => isEqual(given, signature))
+  return { isSigned: secret !== '' && isSigned, ref: refIn(kept.bytes) }
+}
+
+function refIn(body: Buffer): string | undefined {
+  try {
+    const { ref } = JSON.parse(body.toString('utf8')) as { readonly ref?: unknown }
+    return typeof ref === 'string' ? ref : undefined
+  } catch {
+    return undefined
+  }
+}

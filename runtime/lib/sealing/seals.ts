@@ -1,0 +1,117 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Entries } from '../../../actors/vocabulary/canonical/written-order.ts'
+import type { KeyRing, RingSecret } from './key-ring.ts'
+import { isSealed, partsOf, type SealedValue } from './sealed-value.ts'
+import { openValue, sealValue, type ValueKey, valueKeyOf } from './value-key.ts'
+
+/** Paths whose value keys are kept: deriving them costs more than sealing a value. */
+const PATHS_MAX = 4_096
+
+interface Opened {
+  readonly path: string
+  readonly entry: string
+  readonly value: CborValue
+}
+
+interface PathKey extends ValueKey {
+  /** The secret of the ring that it follows from. */
+  readonly from: RingSecret
+}
+
+/** Seals values for central, with the newest key of its ring, and opens what any of them sealed. */
+export class Seals {
+  readonly ring: KeyRing
+  #known: readonly RingSecret[] = []
+  readonly #keys = new Map<string, readonly PathKey[]>()
+  /** By the very object: entries that are read again are the same objects, and need not be opened again. */
+  #opened = new WeakMap<SealedValue, Opened>()
+
+  constructor(ring: KeyRing) {
+    this.ring = ring
+  }
+
+  /** The value keys of a ConfigSet, the newest last. */
+  keysOf(path: string): readonly PathKey[] {
+    const secrets = this.ring.secrets()
+    if (secrets !== this.#known) {
+      this.#keys.clear()
+      // What a key opened that was taken away is forgotten with it.
+      this.#opened = new WeakMap()
+      this.#known = secrets
+    }
+    const known = this.#keys.get(path)
+    if (known !== undefined) return known
+    if (this.#keys.size >= PATHS_MAX) this.#keys.clear()
+    const keys = secrets.map(from => ({ ...valueKeyOf(from.secret, path), from }))
+    this.#keys.set(path, keys)
+    return keys
+  }
+
+  seal(path: string, entry: string, value: CborValue): SealedValue {
+    const newest = this.keysOf(path).at(-1)
+    if (newest === undefined) throw new TypeError('a key ring must contain at least one key')
+    const sealed = sealValue(newest, entry, value)
+    this.#opened.set(sealed, { path, entry, value })
+    return sealed
+  }
+
+  /** The value behind a sealed one. Throws `KONOR_SEAL_KEY_UNKNOWN`, without a word of the value. */
+  open(path: string, entry: string, sealed: SealedValue): CborValue {
+    const key = this.#keyFor(path, sealed)
+    const known = this.#opened.get(sealed)
+    if (known?.path === path && known.entry === entry) return known.value
+    const value = key && openValue(key, entry, sealed)
+    if (value === undefined) throw cannotOpen(path, entry, key !== undefined)
+    this.#opened.set(sealed, { path, entry, value })
+    return value
+  }
+
+  /** Entries with the values behind the sealed ones. */
+  openAll(path: string, entries: Entries): Entries {
+    if (!Object.values(entries).some(isSealed)) return entries
+    const opened = Object.create(null) as Record<string, CborValue>
+    for (const [entry, value] of Object.entries(entries))
+      opened[entry] = isSealed(value) ? this.open(path, entry, value) : value
+    return opened
+  }
+
+  /** As `openAll`, but what no key here opens stays sealed: a lost key must not hold up what is beside its values. */
+  openKnown(path: string, entries: Entries): Entries {
+    if (!Object.values(entries).some(isSealed)) return entries
+    const known = Object.entries(entries).filter(
+      ([, value]) => !isSealed(value) || this.secretOf(path, value) !== undefined,
+    )
+    const opened = this.openAll(path, Object.fromEntries(known))
+    return Object.assign(Object.create(null), entries, opened) as Entries
+  }
+
+  /** Which key of the ring sealed a value; undefined when the ring does not have it. */
+  secretOf(path: string, sealed: SealedValue): RingSecret | undefined {
+    return this.#keyFor(path, sealed)?.from
+  }
+
+  #keyFor(path: string, sealed: SealedValue): PathKey | undefined {
+    const { keyId } = partsOf(sealed)
+    const find = (): PathKey | undefined => this.keysOf(path).find(({ id }) => id === keyId)
+    const found = find()
+    // Another central may have added a key, or somebody put an old one back.
+    return found ?? (this.ring.refresh() ? find() : undefined)
+  }
+}
+
+function cannotOpen(path: string, entry: string, isKeyKnown: boolean): KonorError {
+  const why = isKeyKnown
+    ? 'it was sealed for another entry'
+    : 'it was sealed for another ConfigSet, or with a key that central does not have'
+  return new KonorError(
+    'KONOR_SEAL_KEY_UNKNOWN',
+    `cannot decrypt the sealed value of ${entry} in ${path}: ${why}. Specify the plain value`,
+    { details: { path, entry } },
+  )
+}
+
+/** Whose value keys seal the state of a deployment's engine. No ConfigSet has such a path, so only runners get them. */
+export function stateScope(path: string): string {
+  return `state:${path}`
+}

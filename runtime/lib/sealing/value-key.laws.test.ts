@@ -1,0 +1,45 @@
+import test from 'ava'
+import fc from 'fast-check'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { checkJson } from '../../core/manifest/check-entries.ts'
+import { isSealed, partsOf, sealedOf } from './sealed-value.ts'
+import { openValue, sealValue, valueKeyOf } from './value-key.ts'
+
+const numRuns = process.env['KONOR_TEST'] === 'full' ? 5_000 : 100
+const SECRET = new Uint8Array(32).fill(7)
+const KEY = valueKeyOf(SECRET, '/shop')
+const OTHERS = [valueKeyOf(SECRET, '/shop/eu'), valueKeyOf(new Uint8Array(32), '/shop')]
+
+const value = fc.jsonValue().filter(one => checkJson(one, []).length === 0)
+const entry = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' })
+
+test('a sealed value opens to what it was, and is the same text each time', t => {
+  fc.assert(
+    fc.property(entry, value, (name, given) => {
+      const sealed = sealValue(KEY, name, given as CborValue)
+      t.true(isSealed(sealed))
+      t.is(JSON.stringify(openValue(KEY, name, sealed)), JSON.stringify(given), 'the order of its maps, too')
+      t.deepEqual(sealValue(KEY, name, given as CborValue), sealed)
+    }),
+    { numRuns },
+  )
+})
+
+test('it opens nowhere else, and not when a bit of it is another', t => {
+  fc.assert(
+    fc.property(entry, entry, value, fc.nat(), (name, other, given, at) => {
+      const sealed = sealValue(KEY, name, given as CborValue)
+      for (const key of OTHERS) {
+        t.is(openValue(key, name, sealed), undefined)
+        t.is(openValue({ ...key, id: KEY.id }, name, sealed), undefined)
+      }
+      if (other !== name) t.is(openValue(KEY, other, sealed), undefined)
+      const { keyId, bytes } = partsOf(sealed)
+      const altered = Uint8Array.from(bytes)
+      const bit = at % (altered.length * 8)
+      altered[bit >> 3] = (altered[bit >> 3] ?? 0) ^ (1 << (bit & 7))
+      t.is(openValue(KEY, name, sealedOf({ keyId, bytes: altered })), undefined)
+    }),
+    { numRuns },
+  )
+})

@@ -1,0 +1,166 @@
+import test from 'ava'
+import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
+import { createMemoryHealthStore } from '../health/memory-health-store.ts'
+import type { Preparation } from '../../core/leader/leader.ts'
+import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import { createCheckStep } from './check-step.ts'
+import { probeName } from './check.ts'
+import { MeasuredStore, STRETCH_MS } from './measured-store.ts'
+
+const GROUP = 'web'
+const COMMITTED = 4
+const CANDIDATE = 5
+
+/** A rollout of revision 5 to n1, with n2 as its control, in a group of three nodes. */
+function prepared() {
+  const clock = new VirtualClock()
+  const measured = new MeasuredStore(clock)
+  const health = createMemoryHealthStore()
+  const asked: string[] = []
+  let offeredAtMs = clock.wallMs()
+  const offer = (): void => {
+    offeredAtMs = clock.wallMs()
+  }
+  const contexts = new Map<string, unknown>([
+    ['check/healthy', { spec: { all: [{ prometheus: 'up', max: 0 }] } }],
+    [groupAddress(GROUP), { committed: { revision: COMMITTED } }],
+    [
+      rolloutAddress(GROUP, CANDIDATE),
+      {
+        cohort: { members: ['n1'], controls: ['n2'] },
+        startedAtMs: clock.wallMs(),
+        get offeredAtMs() {
+          return offeredAtMs
+        },
+      },
+    ],
+  ])
+  const recordOf = (context: unknown) => ({ snapshot: { context, value: 'declared' } }) as never
+  const get: StateView['get'] = address =>
+    contexts.has(address) ? recordOf(contexts.get(address)) : undefined
+  const step = createCheckStep({
+    view: { get, list: () => [] } as unknown as StateView,
+    clock,
+    measured,
+    health,
+    closing: new AbortController().signal,
+    askProbe: async (probe, { nodes }) => {
+      asked.push(`${probeName(probe)} of ${nodes.join()}`)
+      return 'url' in probe
+        ? { verdict: 'passed', how: 'answered 200' }
+        : { verdict: 'passed', how: 'exited with 0', value: 7 }
+    },
+    askPrometheus: async query => {
+      asked.push(query)
+      return { values: [1] }
+    },
+  })
+  const judge = async (checks: readonly CborValue[], group = GROUP, span = {}) => {
+    const data = { group, revision: CANDIDATE, checks, ...span }
+    const result = await step.perform({ data } as unknown as Effect)
+    return result(undefined as unknown as Preparation).event
+  }
+  const report = (node: string, revision: number, mean: number): void =>
+    measured.take(node, 0, [{ group: GROUP, revision, metric: 'latencyMs', count: 1, mean }])
+  return { clock, health, asked, judge, offer, report, step }
+}
+
+test('the candidate is what its cohort ran, the control what the others kept', async t => {
+  const { clock, judge, report } = prepared()
+  report('n2', COMMITTED, 9_999)
+  for (let stretch = 0; stretch < 8; stretch++) {
+    clock.advanceBy(STRETCH_MS)
+    report('n1', CANDIDATE, 130)
+    report('n1', COMMITTED, 1)
+    report('n2', COMMITTED, 100)
+    report('n3', COMMITTED, 1_000)
+    report('n3', CANDIDATE, 1_000)
+  }
+  t.deepEqual(await judge([{ metric: 'latencyMs', worseThanControl: '10%' }]), {
+    type: 'CHECKED',
+    verdict: 'failed',
+    findings: ["latencyMs 130 is 30 % worse than the control's 100"],
+  })
+  t.like(await judge([{ metric: 'latencyMs', worseThanControl: '50%' }]), { verdict: 'passed' })
+})
+
+test('what was measured while a rollout waited for its calendar says nothing of its candidate', async t => {
+  const { clock, judge, offer, report } = prepared()
+  const measure = (stretches: number, ...means: readonly (readonly [string, number, number])[]) => {
+    for (let stretch = 0; stretch < stretches; stretch++) {
+      clock.advanceBy(STRETCH_MS)
+      for (const mean of means) report(...mean)
+    }
+  }
+  measure(360, ['n2', COMMITTED, 1_000])
+  offer()
+  measure(8, ['n1', CANDIDATE, 130], ['n2', COMMITTED, 100])
+  t.like(await judge([{ metric: 'latencyMs', worseThanControl: '10%' }]), { verdict: 'failed' })
+})
+
+test('what agents measure of themselves is compared, too', async t => {
+  const { clock, health, judge } = prepared()
+  for (let stretch = 0; stretch < 8; stretch++) {
+    const lag = (node: string, lagMs: number) => ({
+      node,
+      measures: { statistics: 1, lagSum: lagMs * 10, lagMax: lagMs * 10 },
+    })
+    await health.write(clock.wallMs(), [lag('n1', 50), lag('n2', 5), lag('n3', 500)])
+    clock.advanceBy(STRETCH_MS)
+  }
+  t.like(await judge([{ heartbeat: 'loopLagMs', worseThanControl: '10%' }]), {
+    verdict: 'failed',
+    findings: ["loopLagMs 50 is 900 % worse than the control's 5"],
+  })
+})
+
+test('Prometheus is asked once for each query', async t => {
+  const { asked, judge } = prepared()
+  const checks = [
+    { prometheus: 'up', min: 1 },
+    { prometheus: 'up', max: 1 },
+  ]
+  t.like(await judge(checks), { verdict: 'passed' })
+  t.deepEqual(asked, ['up'])
+})
+
+test('no checks have passed; checks that nobody understands, or of nothing, have not', async t => {
+  const { judge, step } = prepared()
+  t.deepEqual(await judge([]), { type: 'CHECKED', verdict: 'passed', findings: [] })
+  t.like(await judge([{ metric: 'latencyMs' }]), { verdict: 'unknown' })
+  const many = Array.from({ length: CHECKS_MAX + 1 }, () => ({ metric: 'latencyMs', max: 1 }))
+  t.like(await judge(many), { verdict: 'unknown' })
+  t.like(await judge([{ metric: 'latencyMs', max: 1 }], 'gone'), { verdict: 'unknown' })
+  t.like(step.failed({} as Effect, new Error('secret')), {
+    verdict: 'unknown',
+    findings: ["cannot run the checks: see central's log"],
+  })
+})
+
+test('an address or a program is asked once, and a limit needs a number', async t => {
+  const { asked, judge } = prepared()
+  t.like(await judge([{ url: 'smoke' }, { program: 'lag' }, { program: 'lag', max: 5 }]), {
+    verdict: 'failed',
+    findings: ['program lag 7 is above 5', 'url smoke answered 200', 'program lag exited with 0'],
+  })
+  t.deepEqual(asked, ['url smoke of n1', 'program lag of n1'])
+  t.like(await judge([{ url: 'smoke', max: 5 }]), { verdict: 'unknown' })
+})
+
+test('a name stands for the checks that are declared under it; a name without any has not passed', async t => {
+  const { judge } = prepared()
+  t.like(await judge(['healthy']), { verdict: 'failed', findings: ['up 1 is above 0'] })
+  t.like(await judge(['gone']), { verdict: 'unknown', findings: ['the Check gone is not declared'] })
+})
+
+test('what an earlier wave measured does not let a later one pass', async t => {
+  const { clock, judge, report } = prepared()
+  const checks = [{ metric: 'latencyMs', max: 100 }]
+  report('n1', CANDIDATE, 1)
+  clock.advanceBy(10 * STRETCH_MS)
+  t.like(await judge(checks), { verdict: 'passed' })
+  t.like(await judge(checks, GROUP, { lastMs: 5 * STRETCH_MS }), { verdict: 'unknown' })
+})

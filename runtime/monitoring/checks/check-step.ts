@@ -1,0 +1,177 @@
+import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Revision } from '../../../actors/vocabulary/revision.ts'
+import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
+import type { HealthStore } from '../health/health-store.ts'
+import type { StepExecutor } from '../../core/leader/step-runner.ts'
+import { contextOf, isDone } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import { type Check, checkOf, isProbe, probeName } from './check.ts'
+import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
+import { type ComparedSides, type CheckEvidence, judgeChecks, type Judgement } from './judge-checks.ts'
+import { type MeasuredStore, stretchAt } from './measured-store.ts'
+import { checksBehind } from './named-checks.ts'
+import type { AskProbe, ProbeAnswer } from './probes/probe.ts'
+import type { AskPrometheus, PrometheusAnswer } from './prometheus/prometheus.ts'
+
+export interface CheckStepOptions {
+  readonly view: StateView
+  readonly clock: Clock
+  readonly measured: MeasuredStore
+  readonly health: HealthStore
+  readonly askPrometheus: AskPrometheus
+  readonly askProbe: AskProbe
+  /** Ends what is asked when central closes: the next leader asks anew. */
+  readonly closing: AbortSignal
+}
+
+/** What a policy asks for when its candidate has run for a while. */
+interface CheckEffect {
+  readonly group: string
+  readonly revision: Revision
+  /** Checks, and names of declared ones. */
+  readonly checks: readonly CborValue[]
+  /** Only what was measured in the last so long counts; left out: all since the first offer. */
+  readonly lastMs?: number
+}
+
+/** The nodes with the candidate, those that they are compared with, and since when. */
+interface Trial {
+  readonly group: string
+  readonly revision: Revision
+  readonly committed: Revision | undefined
+  /** Null: all nodes of the group. */
+  readonly members: readonly string[] | null
+  readonly controls: readonly string[]
+  readonly fromMs: number
+}
+
+/** Judges a candidate by the checks of its policy, from what was measured since its nodes may have it. */
+export function createCheckStep(options: CheckStepOptions): StepExecutor {
+  return {
+    // A check changes nothing, so the next leader can simply run it again.
+    class: 'pure',
+    async perform(effect) {
+      const judgement = await judge(options, effect.data as unknown as CheckEffect)
+      return () => ({ event: checked(judgement) })
+    },
+    failed: (_, cause) => {
+      const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : "see central's log"
+      return checked({ verdict: 'unknown', findings: [`cannot run the checks: ${why}`] })
+    },
+  }
+}
+
+function checked({ verdict, findings }: Judgement) {
+  return { type: 'CHECKED', verdict, findings }
+}
+
+async function judge(
+  options: CheckStepOptions,
+  { group, revision, checks: listed, lastMs = Infinity }: CheckEffect,
+): Promise<Judgement> {
+  const { view, clock } = options
+  const checks = listed.flatMap(one => (typeof one === 'string' ? (checksBehind(view, one) ?? [one]) : [one]))
+  const missing = checks.find(one => typeof one === 'string')
+  if (missing !== undefined) return { verdict: 'unknown', findings: [`the Check ${missing} is not declared`] }
+  const read = checks.map(checkOf)
+  if (checks.length > CHECKS_MAX || read.includes(undefined)) {
+    const finding = `expected at most ${CHECKS_MAX} checks, each with a data source and one of max, min or worseThanControl`
+    return { verdict: 'unknown', findings: [finding] }
+  }
+  const known = read.filter(check => check !== undefined)
+  const trial = trialOf(view, group, revision)
+  const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
+  return judgeChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
+}
+
+function trialOf(view: StateView, group: string, revision: Revision): Trial {
+  const rollout = view.get(rolloutAddress(group, revision))
+  const context = rollout && contextOf(rollout)
+  const record = view.get(groupAddress(group))
+  return {
+    group,
+    revision,
+    committed: record && contextOf(record).committed?.revision,
+    members: context?.cohort?.members ?? null,
+    controls: context?.cohort?.controls ?? [],
+    // A rollout may have waited for a calendar, or gone to other nodes first: that proves nothing of this candidate.
+    fromMs: context?.offeredAtMs ?? context?.startedAtMs ?? Infinity,
+  }
+}
+
+async function evidenceFor(
+  options: CheckStepOptions,
+  checks: readonly Check[],
+  trial: Trial,
+): Promise<CheckEvidence> {
+  const sources = checks.map(({ source }) => source)
+  const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
+  const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))
+  const queries = new Set(sources.flatMap(source => ('prometheus' in source ? [source.prometheus] : [])))
+  const answers = [...queries].map(async (query): Promise<[string, PrometheusAnswer]> => [
+    query,
+    await options.askPrometheus(query, options.closing),
+  ])
+  const probes = probed(options, checks, trial)
+  return {
+    metrics: Object.fromEntries(metrics.map(metric => [metric, reported(options.measured, metric, trial)])),
+    heartbeats: await measuredByAgents(options, heartbeats.filter(isHeartbeatName), trial),
+    prometheus: Object.fromEntries(await Promise.all(answers)),
+    probes: await probes,
+  }
+}
+
+/** Each address and program is asked once, however many checks name it. */
+async function probed(
+  { view, askProbe, closing }: CheckStepOptions,
+  checks: readonly Check[],
+  { group, revision, members }: Trial,
+): Promise<Record<string, ProbeAnswer>> {
+  const probes = new Map(
+    checks.flatMap(({ source }) => (isProbe(source) ? [[probeName(source), source] as const] : [])),
+  )
+  if (probes.size === 0) return {}
+  const subject = { group, revision, nodes: members ?? nodesOf(view, group) }
+  const answers = [...probes].map(
+    async ([name, probe]) => [name, await askProbe(probe, subject, closing)] as const,
+  )
+  return Object.fromEntries(await Promise.all(answers))
+}
+
+function reported(store: MeasuredStore, metric: string, trial: Trial): ComparedSides {
+  const { group, revision, committed, members, controls, fromMs } = trial
+  const nodes = members === null ? null : new Set(members)
+  return {
+    // Nothing ran the candidate before, so its first stretch counts even where that began earlier.
+    candidate: store.read({ group, revision, metric, nodes, fromMs: stretchAt(fromMs) }),
+    control:
+      committed === undefined
+        ? []
+        : store.read({ group, revision: committed, metric, nodes: new Set(controls), fromMs }),
+  }
+}
+
+async function measuredByAgents(
+  { view, health, clock }: CheckStepOptions,
+  names: readonly HeartbeatName[],
+  { group, members, controls, fromMs }: Trial,
+): Promise<Record<string, ComparedSides>> {
+  const range = { fromMs, toMs: clock.wallMs() }
+  const candidate = await readHeartbeats(health, members ?? nodesOf(view, group), names, range)
+  const control = await readHeartbeats(health, controls, names, range)
+  return Object.fromEntries(
+    names.map(name => [name, { candidate: candidate[name] ?? [], control: control[name] ?? [] }]),
+  )
+}
+
+function nodesOf(view: StateView, group: string): string[] {
+  return view
+    .list('node')
+    .filter(record => !isDone(record))
+    .map(record => contextOf(record))
+    .filter(({ groups }) => Object.hasOwn(groups, group))
+    .map(({ name }) => name)
+}

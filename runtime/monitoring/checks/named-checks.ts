@@ -1,0 +1,27 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { checksNamedBy } from '../../../policies/kit/check-options.ts'
+import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import type { ManifestDocument } from '../../core/manifest/manifest-document.ts'
+
+/** The checks that a name stands for, as they are declared now; undefined when there is no such Check. */
+export function checksBehind(view: StateView, name: string): readonly CborValue[] | undefined {
+  return declaredDocument(view, 'check', name)?.spec['all'] as readonly CborValue[] | undefined
+}
+
+/** Refuses (`KONOR_ENGINE_INVALID`) a policy that names a Check which is neither declared nor among the documents. */
+export function refuseUndeclaredChecks(view: StateView, documents: readonly ManifestDocument[]): void {
+  const together = new Set(
+    documents.flatMap(one => (one.kind === 'Plain' && one.of === 'check' ? [one.name] : [])),
+  )
+  for (const policy of documents.filter(one => one.kind === 'Policy')) {
+    const missing = checksNamedBy(policy.with).find(name => !together.has(name) && !checksBehind(view, name))
+    if (missing === undefined) continue
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `policy ${policy.name} refers to Check ${missing}, which is not declared: declare it in the same job, or correct the name`,
+      { details: { policy: policy.name, missing } },
+    )
+  }
+}

@@ -1,0 +1,80 @@
+import type { AlertView, HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
+import { type ActorRecord, contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { isoTime } from '../../lib/ports/iso-time.ts'
+import type { HealthMeasures, HealthRow } from './health-store.ts'
+
+/** How many stored units make one unit of a view: the store keeps whole numbers. */
+const US_PER_MS = 1_000
+const PER_MILLE = 1_000
+const LAG_UNITS_PER_MS = 10
+const LOAD_UNITS_PER_LOAD = 100
+const BYTES_PER_KIB = 1_024
+
+/** What the store keeps of one measure over a stretch, in stored units. Undefined: not measured. */
+interface StoredRange {
+  readonly count: number | undefined
+  readonly sum: number | undefined
+  readonly max: number | undefined
+  readonly min?: number | undefined
+}
+
+/** Stored measures in the units that readers get. What was not measured is left out. */
+export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {
+  const { heard = 0, suspicions = 0, probes = 0, probesLost = 0, statistics = 0 } = measures
+  const { rssMaxKib, memoryFreeMinKib, cpuSumPm } = measures
+  const { peer, central, loss, lag, load } = storedRanges(measures)
+  const roundTripMs = rangeView(peer, US_PER_MS)
+  const centralRoundTripMs = rangeView(central, US_PER_MS)
+  const lossShare = rangeView(loss, PER_MILLE)
+  const loopLagMs = rangeView(lag, LAG_UNITS_PER_MS)
+  const load1 = rangeView(load, LOAD_UNITS_PER_LOAD)
+  return {
+    at: isoTime(atMs),
+    heard,
+    suspicions,
+    probes,
+    probesLost,
+    ...(roundTripMs && { roundTripMs }),
+    ...(centralRoundTripMs && { centralRoundTripMs }),
+    ...(lossShare && { loss: lossShare }),
+    ...(loopLagMs && { loopLagMs }),
+    ...(load1 && { load1 }),
+    ...(statistics === 0 || cpuSumPm === undefined ? {} : { cpuShare: cpuSumPm / statistics / PER_MILLE }),
+    ...(rssMaxKib === undefined ? {} : { rssBytes: rssMaxKib * BYTES_PER_KIB }),
+    ...(memoryFreeMinKib === undefined ? {} : { memoryFreeBytes: memoryFreeMinKib * BYTES_PER_KIB }),
+  }
+}
+
+export function alertView(record: ActorRecord<'alert'>): AlertView {
+  const alert = contextOf(record)
+  const { id, kind, subject, severity, summary, evidence, clearedAtMs, reason, pending } = alert
+  return {
+    id,
+    kind,
+    subject,
+    severity,
+    state: isIn(record, 'raised') ? 'raised' : 'cleared',
+    summary,
+    evidence,
+    raisedAt: isoTime(alert.raisedAtMs),
+    ...(clearedAtMs === null ? {} : { clearedAt: isoTime(clearedAtMs) }),
+    ...(reason === null ? {} : { reason }),
+    deliveries: { waiting: pending.length, delivered: alert.delivered, undelivered: alert.undelivered },
+  }
+}
+
+/** Lag and load have no count of their own: they come with each heartbeat that carries statistics. */
+function storedRanges(row: HealthMeasures) {
+  return {
+    peer: { count: row.peerCount, sum: row.peerSumUs, max: row.peerMaxUs, min: row.peerMinUs },
+    central: { count: row.centralCount, sum: row.centralSumUs, max: row.centralMaxUs },
+    loss: { count: row.lossCount, sum: row.lossSumPm, max: row.lossMaxPm },
+    lag: { count: row.statistics, sum: row.lagSum, max: row.lagMax },
+    load: { count: row.statistics, sum: row.loadSum, max: row.loadMax },
+  } satisfies Record<string, StoredRange>
+}
+
+function rangeView({ count, sum, max, min }: StoredRange, scale: number): RangeView | undefined {
+  if (count === undefined || count === 0 || sum === undefined || max === undefined) return undefined
+  return { mean: sum / count / scale, max: max / scale, ...(min === undefined ? {} : { min: min / scale }) }
+}

@@ -1,0 +1,100 @@
+import MailComposer from 'nodemailer/lib/mail-composer'
+import SMTPConnection from 'nodemailer/lib/smtp-connection'
+import type { Answer } from '../../../lib/webhook/delivery.ts'
+import type { MailWay } from './receivers.ts'
+
+/** No mail is sent before the greeting, so an attempt that ends there causes no duplicate. */
+const CONNECT_TIMEOUT_MS = 10_000
+const GREETING_TIMEOUT_MS = 60_000
+
+export interface Mail {
+  /** The same at each attempt: mail programs show a repeated one once. */
+  readonly id: string
+  /** The id of the mail that this one follows in a thread. */
+  readonly follows?: string
+  readonly subject: string
+  readonly text: string
+  readonly atMs: number
+}
+
+interface MailFault extends Error {
+  readonly code?: string
+  readonly command?: string
+  readonly responseCode?: number
+}
+
+/** Hands a mail to the server. Never throws. The words of a server quote addresses, so only its codes are told. */
+export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): Promise<Answer> {
+  const { host, port, tls, ca, login, from, to } = way
+  const connection = new SMTPConnection({
+    host,
+    port,
+    connectionTimeout: CONNECT_TIMEOUT_MS,
+    greetingTimeout: GREETING_TIMEOUT_MS,
+    secure: tls === 'tls',
+    requireTLS: tls === 'starttls',
+    ignoreTLS: tls === 'none',
+    ...(ca === undefined ? {} : { tls: { ca } }),
+  })
+  connection.name = heloOf(way, connection.name)
+  try {
+    const message = await compose(way, mail)
+    signal.throwIfAborted()
+    const refused = await new Promise<number>((resolve, reject) => {
+      const then = (next: () => void) => (fault?: Error | null) => (fault ? reject(fault) : next())
+      const send = (): void =>
+        connection.send({ from, to: [...to] }, message, (fault, sent) =>
+          fault ? reject(fault) : resolve(sent?.rejected.length ?? 0),
+        )
+      signal.addEventListener('abort', () => reject(new Error('aborted')))
+      connection.on('error', reject)
+      connection.connect(then(() => (login === undefined ? send() : connection.login(login, then(send)))))
+    })
+    connection.quit()
+    const but = refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`
+    return { isTaken: true, said: `it accepted the email${but}` }
+  } catch (thrown) {
+    return { isTaken: false, said: signal.aborted ? 'it did not respond in time' : why(thrown as MailFault) }
+  } finally {
+    connection.close()
+  }
+}
+
+/**
+ * The name for `EHLO`. On a machine without a fully qualified name nodemailer's default is `[127.0.0.1]`, which relays
+ * such as Google's refuse. The sender's domain replaces it.
+ */
+export function heloOf({ helo, from }: Pick<MailWay, 'helo' | 'from'>, machineName: string): string {
+  const isLocal = /^(\[127\.|localhost\.)/i.test(machineName)
+  return helo ?? (isLocal ? from.slice(from.indexOf('@') + 1) : machineName)
+}
+
+function compose({ from, to }: MailWay, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {
+  const messageId = (own: string): string => `<${own}${from.slice(from.indexOf('@'))}>`
+  return new MailComposer({
+    from: { name: 'Konorkestra', address: from },
+    to: [...to],
+    // Mail programs would decode `=?…?=` in the words of a user.
+    subject: subject.replaceAll('=?', '= ?'),
+    text,
+    date: new Date(atMs),
+    messageId: messageId(id),
+    ...(follows === undefined ? {} : { inReplyTo: messageId(follows), references: messageId(follows) }),
+    headers: { 'Auto-Submitted': 'auto-generated' },
+  })
+    .compile()
+    .build()
+}
+
+function why({ code, command, responseCode, message }: MailFault): string {
+  const answered = responseCode === undefined ? '' : ` (${responseCode})`
+  if (command === 'STARTTLS') return `it does not support STARTTLS${answered}, so nothing was sent`
+  if (code === 'EAUTH') return `it rejected the user name or password${answered}`
+  if (code === 'EENVELOPE')
+    return `it rejected the ${command === 'MAIL FROM' ? 'sender' : 'recipients'}${answered}`
+  if (responseCode !== undefined) return `it rejected the email${answered}`
+  if (/certificate/i.test(message)) return 'its certificate is not trusted for this host: see caFile'
+  if (code === 'ETLS' || /ssl|tls/i.test(message))
+    return 'TLS failed: check that the tls setting matches the port'
+  return `it did not respond (${/\bE[A-Z_]{4,}\b/.exec(message)?.[0] ?? code ?? 'unknown error'})`
+}

@@ -1,0 +1,61 @@
+import type { Notice } from '../../../actors/notice/chart.ts'
+import { chatBody } from './chat-body.ts'
+
+/** How a webhook wants to hear of requests. */
+export type NoticeForm = 'json' | 'slack' | 'teams'
+
+export interface NoticeBodyOptions {
+  readonly deliveryId: string
+  readonly cluster: string
+  /** Where people reach the inspector; left out: a command takes the place of the link. */
+  readonly publicUrl?: string
+}
+
+/** What a webhook is told, in the form that its receiver reads. What users wrote is text there, and nothing else. */
+export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBodyOptions): string {
+  const link = options.publicUrl && `${options.publicUrl}/requests/${encodeURIComponent(notice.request)}`
+  if (form === 'json') return JSON.stringify(ownForm(notice, options, link))
+  return chatBody(
+    linesOf(notice, link),
+    form,
+    link === undefined ? undefined : { title: 'Open the change request', url: link },
+  )
+}
+
+function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, link: string | undefined) {
+  const { event, request, title, author, by, reason, changes, approvals, needed, atMs, namespace } = notice
+  return {
+    delivery: deliveryId,
+    event: `request.${event}`,
+    at: new Date(atMs).toISOString(),
+    cluster,
+    request: {
+      id: request,
+      title,
+      author,
+      by,
+      namespace,
+      changes,
+      approvals,
+      needed,
+      ...(reason === null ? {} : { reason }),
+      ...(link === undefined ? {} : { url: link }),
+    },
+  }
+}
+
+const DONE: Readonly<Record<Notice['event'], (by: string, notice: Notice) => string>> = {
+  submitted: (by, { needed }) => `${by} requested ${needed === 1 ? 'an approval' : `${needed} approvals`}`,
+  approved: by => `${by} approved it. It is ready to publish`,
+  rejected: by => `${by} rejected it`,
+  published: by => `${by} published it`,
+}
+
+function linesOf(notice: Notice, link: string | undefined): readonly string[] {
+  const { event, request, title, by, reason, changes } = notice
+  return [
+    title === '' ? `Change request for ${changes.join(', ')}` : `${title} (${changes.join(', ')})`,
+    `${DONE[event](by, notice)}${reason === null ? '' : `: ${reason}`}`,
+    ...(link === undefined ? [`konor request show ${request}`] : []),
+  ]
+}

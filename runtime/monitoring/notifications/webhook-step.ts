@@ -1,0 +1,91 @@
+import type { Delivery } from '../../../actors/alert/chart.ts'
+import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import type { AlertTestView } from '../../core/contract/analytics-views.ts'
+import {
+  createClosing,
+  createPostingStep,
+  deliveryIdOf,
+  postSigned,
+  type PostingOptions,
+  type WebhookStep,
+} from './posting-step.ts'
+import type { Webhook } from '../../lib/webhook/webhook.ts'
+
+export interface WebhookStepOptions extends Omit<PostingOptions, 'letterFor'> {
+  readonly webhooks: readonly Webhook[]
+  readonly cluster: () => string
+}
+
+/** Delivers alerts to the webhooks that the operator named. */
+export function createWebhookStep({ webhooks, cluster, ...options }: WebhookStepOptions): WebhookStep {
+  return createPostingStep({
+    ...options,
+    letterFor({ data }, deliveryId) {
+      const delivery = data as unknown as Delivery
+      const webhook = webhooks.find(({ id }) => id === delivery.target)
+      if (webhook === undefined)
+        throw new KonorError(
+          'KONOR_ANALYTICS_WEBHOOK_GONE',
+          `webhook ${delivery.target} is no longer configured`,
+        )
+      return { webhook, body: bodyOf(delivery, deliveryId, cluster()) }
+    },
+  })
+}
+
+/** Sends each webhook one `alert.test`, in the form of an alert. */
+export function testWebhooks(
+  options: WebhookStepOptions,
+  summary: string,
+): Promise<readonly AlertTestView[]> {
+  const atMs = options.clock.wallMs()
+  const words = {
+    id: `test/${CLUSTER}`,
+    kind: 'test',
+    subject: CLUSTER,
+    severity: 'warning',
+    summary,
+  } as const
+  const test = { ...words, evidence: {}, atMs, raisedAtMs: atMs, raisedSeq: 0, reason: null }
+  return Promise.all(
+    options.webhooks.map(async webhook => {
+      const id = deliveryIdOf(`test/${atMs}/${webhook.id}`)
+      const body = bodyOf({ ...test, event: 'alert.test' }, id, options.cluster())
+      const { isTaken, said } = await postSigned(options, { webhook, body }, id, createClosing().signal)
+      return {
+        receiver: `${webhook.id} at ${webhook.url.host}`,
+        type: 'webhook',
+        taken: isTaken,
+        answer: said,
+      }
+    }),
+  )
+}
+
+type Told = Omit<Delivery, 'target' | 'event'> & { readonly event: Delivery['event'] | 'alert.test' }
+
+function bodyOf(delivery: Told, deliveryId: string, cluster: string): string {
+  const { event, kind, subject, severity, summary, evidence, atMs, raisedAtMs, raisedSeq, reason } = delivery
+  return JSON.stringify({
+    delivery: deliveryId,
+    event,
+    at: new Date(atMs).toISOString(),
+    cluster,
+    alert: {
+      id: delivery.id,
+      // One occurrence: what is raised and what is cleared belong together by it.
+      occurrence: raisedSeq,
+      kind,
+      subject,
+      severity,
+      summary,
+      // In the order of its stored form: a later leader reads it from there, and the bytes must be the same.
+      evidence: decodeCbor(encodeCanonical(evidence)),
+      raisedAt: new Date(raisedAtMs).toISOString(),
+      ...(reason === null ? {} : { reason }),
+    },
+  })
+}

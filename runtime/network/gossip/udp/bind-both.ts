@@ -1,0 +1,36 @@
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { GossipAddress } from './gossip-address.ts'
+import type { DatagramSocket } from './datagram-socket.ts'
+import type { GossipStreams } from './gossip-streams.ts'
+import type { StreamListener } from './gossip-sockets.ts'
+
+/** How often another port is tried when any will do. */
+const ATTEMPTS_MAX = 16
+
+export interface BoundSockets<Streams = GossipStreams, Datagrams = DatagramSocket> {
+  readonly datagrams: Datagrams
+  readonly streams: Streams
+  readonly port: number
+}
+
+/**
+ * UDP and TCP on one port, so that one address says how to reach a member. With port 0 the system chooses the TCP port,
+ * and chooses again while the UDP port of that number is taken. Throws `KONOR_GOSSIP_BIND`.
+ */
+export async function bindBoth<Streams extends StreamListener, Datagrams>(
+  address: GossipAddress,
+  bindStreams: (address: GossipAddress) => Promise<Streams>,
+  bindDatagrams: (address: GossipAddress) => Promise<Datagrams>,
+): Promise<BoundSockets<Streams, Datagrams>> {
+  for (let attempt = 1; ; attempt++) {
+    const streams = await bindStreams(address)
+    const { port } = streams
+    try {
+      return { streams, datagrams: await bindDatagrams({ ...address, port }), port }
+    } catch (thrown) {
+      await streams.close()
+      const again = address.port === 0 && attempt < ATTEMPTS_MAX && isKonorError(thrown, 'KONOR_GOSSIP_BIND')
+      if (!again) throw thrown
+    }
+  }
+}

@@ -1,0 +1,358 @@
+// Reads the fields of a message within their bounds, and the larger parts that messages hold.
+
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isName } from '../../../actors/vocabulary/names.ts'
+import type { BakeRules, Candidate, Desire } from '../../../actors/vocabulary/desire.ts'
+import type { Generation } from '../../../actors/vocabulary/revision.ts'
+import type { GroupReport, ProgramReport, Progress } from '../../../actors/vocabulary/report.ts'
+import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
+import {
+  LINK_APP_SERVICES_MAX,
+  LINK_APPS_MAX,
+  LINK_BLOB_BYTES_MAX,
+  LINK_PROGRAMS_MAX,
+  LINK_PROOF_BYTES_MAX,
+  LINK_REASON_LENGTH_MAX,
+  LINK_RUNS_MAX,
+  LINK_TEXT_LENGTH_MAX,
+} from './message-bounds.ts'
+import {
+  type AgentHello,
+  APP_ACTIONS,
+  APP_STATES,
+  type AppReport,
+  type AppsMessage,
+  type GroupRun,
+  type RunsMessage,
+  type SteeredMessage,
+  type SteerMessage,
+} from './protocol.ts'
+
+type CborMap = { readonly [key: string]: CborValue }
+
+/** Entries of one label or platform map. */
+const LINK_LABELS_MAX = 64
+
+/**
+ * Reads the fields of one map that a peer sent, each with its type and bound. Anything else throws
+ * `KONOR_LINK_MALFORMED` with the path of the field in its details. Fields that nobody asks for are ignored.
+ */
+export class MessageFields {
+  readonly #map: CborMap
+  readonly #path: string
+
+  constructor(value: CborValue, path: string) {
+    this.#path = path
+    if (!isMap(value)) throw this.#wrong('', 'a map')
+    this.#map = value
+  }
+
+  integer(name: string, min = 0, max = Number.MAX_SAFE_INTEGER): number {
+    const value = this.#get(name)
+    if (!Number.isSafeInteger(value) || (value as number) < min || (value as number) > max)
+      throw this.#wrong(name, `an integer from ${min} to ${max}`)
+    return value as number
+  }
+
+  /** Any number that canonical CBOR holds. */
+  number(name: string): number {
+    const value = this.#get(name)
+    if (typeof value !== 'number') throw this.#wrong(name, 'a number')
+    return value
+  }
+
+  boolean(name: string): boolean {
+    const value = this.#get(name)
+    if (typeof value !== 'boolean') throw this.#wrong(name, 'true or false')
+    return value
+  }
+
+  text(name: string, lengthMax: number): string {
+    const value = this.#get(name)
+    if (typeof value !== 'string' || value.length > lengthMax)
+      throw this.#wrong(name, `text of at most ${lengthMax} characters`)
+    return value
+  }
+
+  name(name: string): string {
+    const value = this.#get(name)
+    if (typeof value !== 'string' || !isName(value)) throw this.#wrong(name, 'a name')
+    return value
+  }
+
+  digest(name: string): Digest {
+    const value = this.#get(name)
+    if (typeof value !== 'string' || !isDigest(value)) throw this.#wrong(name, 'a digest')
+    return value
+  }
+
+  bytes(name: string, sizeBytesMax: number): Uint8Array {
+    const value = this.#get(name)
+    if (!(value instanceof Uint8Array) || value.length > sizeBytesMax)
+      throw this.#wrong(name, `at most ${sizeBytesMax} bytes`)
+    return value
+  }
+
+  oneOf<const T extends string>(name: string, allowed: readonly T[]): T {
+    const value = this.#get(name)
+    const found = allowed.find(text => text === value)
+    if (found === undefined) throw this.#wrong(name, `one of ${allowed.join(', ')}`)
+    return found
+  }
+
+  /** A map of short texts: labels, platform facts. */
+  texts(name: string, lengthMax: number): Record<string, string> {
+    const value = this.#get(name)
+    const entries = isMap(value) ? Object.entries(value) : undefined
+    if (entries === undefined || entries.length > LINK_LABELS_MAX)
+      throw this.#wrong(name, `a map of at most ${LINK_LABELS_MAX} strings`)
+    for (const [key, text] of entries)
+      if (key.length > lengthMax || typeof text !== 'string' || text.length > lengthMax)
+        throw this.#wrong(name, `strings of at most ${lengthMax} characters`)
+    return Object.fromEntries(entries) as Record<string, string>
+  }
+
+  list<T>(name: string, countMax: number, read: (item: CborValue, path: string) => T): T[] {
+    const value = this.#get(name)
+    if (!Array.isArray(value) || value.length > countMax)
+      throw this.#wrong(name, `a list of at most ${countMax}`)
+    return (value as CborValue[]).map((item, index) => read(item, `${this.#path}/${name}/${index}`))
+  }
+
+  map<T>(name: string, read: (fields: MessageFields) => T): T {
+    return read(new MessageFields(this.#get(name) ?? null, `${this.#path}/${name}`))
+  }
+
+  /** What `read` gives for the field, or null when the field holds null. */
+  nullable<T>(name: string, read: (name: string) => T): T | null {
+    return this.#get(name) === null ? null : read(name)
+  }
+
+  has(name: string): boolean {
+    return this.#get(name) !== undefined
+  }
+
+  #get(name: string): CborValue | undefined {
+    return Object.hasOwn(this.#map, name) ? this.#map[name] : undefined
+  }
+
+  #wrong(name: string, expected: string): KonorError {
+    const pointer = name === '' ? this.#path : `${this.#path}/${name}`
+    return new KonorError(
+      'KONOR_LINK_MALFORMED',
+      `the peer's message is invalid at ${pointer || '/'}: expected ${expected}`,
+      {
+        details: { pointer, expected },
+      },
+    )
+  }
+}
+
+function isMap(value: CborValue | undefined): value is CborMap {
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
+  )
+}
+
+/** Reads what central wants of one group; an agent stakes its disk on it, so every field is held to its bound. */
+export function decodeDesire(fields: MessageFields): Desire {
+  return {
+    group: fields.name('group'),
+    timeline: fields.integer('timeline'),
+    epoch: fields.integer('epoch'),
+    committed: fields.nullable('committed', name => fields.map(name, decodeGeneration)),
+    candidate: fields.nullable('candidate', name => fields.map(name, decodeCandidate)),
+    ...(fields.has('applyTimeoutMs') ? { applyTimeoutMs: fields.integer('applyTimeoutMs') } : {}),
+    ...(fields.has('processes')
+      ? {
+          processes: fields.list('processes', LINK_PROGRAMS_MAX, (item, path) =>
+            new MessageFields({ name: item }, path).text('name', LINK_TEXT_LENGTH_MAX),
+          ),
+        }
+      : {}),
+    retry: fields.integer('retry'),
+    removed: fields.boolean('removed'),
+  }
+}
+
+function decodeGeneration(fields: MessageFields): Generation {
+  return {
+    revision: fields.integer('revision', 1),
+    digest: fields.digest('digest'),
+    sizeBytes: fields.integer('sizeBytes', 0, LINK_BLOB_BYTES_MAX),
+  }
+}
+
+function decodeCandidate(fields: MessageFields): Candidate {
+  return {
+    ...decodeGeneration(fields),
+    activate: fields.boolean('activate'),
+    prepareTimeoutMs: fields.integer('prepareTimeoutMs'),
+    applyTimeoutMs: fields.integer('applyTimeoutMs'),
+    ...(fields.has('bake') ? { bake: fields.map('bake', decodeBakeRules) } : {}),
+  }
+}
+
+function decodeBakeRules(fields: MessageFields): BakeRules {
+  return { bakeMs: fields.integer('bakeMs'), maxRestarts: fields.integer('maxRestarts') }
+}
+
+const PHASES = ['staging', 'staged', 'activated', 'applied', 'rejected'] as const
+const PROGRAM_STATES = ['running', 'gone', 'refused', 'stale'] as const
+
+/** Reads what an agent says of one group. It becomes a fact of the journal, so every field is held to its bound. */
+export function decodeGroupReport(fields: MessageFields): GroupReport {
+  return {
+    group: fields.name('group'),
+    active: fields.nullable('active', name => fields.integer(name, 1)),
+    digest: fields.nullable('digest', name => fields.digest(name)),
+    activation: fields.integer('activation'),
+    progress: fields.nullable('progress', name => fields.map(name, decodeProgress)),
+    fallback: fields.nullable('fallback', name => fields.map(name, decodeFallback)),
+    processes: fields.integer('processes'),
+    ...(fields.has('programs')
+      ? {
+          programs: fields.list('programs', LINK_PROGRAMS_MAX, (item, path) =>
+            decodeProgram(new MessageFields(item, path)),
+          ),
+        }
+      : {}),
+  }
+}
+
+function decodeProgram(fields: MessageFields): ProgramReport {
+  return {
+    process: fields.text('process', LINK_TEXT_LENGTH_MAX),
+    instance: fields.text('instance', LINK_TEXT_LENGTH_MAX),
+    revision: fields.nullable('revision', name => fields.integer(name, 1)),
+    state: fields.oneOf('state', PROGRAM_STATES),
+    sinceMs: fields.integer('sinceMs'),
+    ...(fields.has('said') ? { said: fields.text('said', LINK_REASON_LENGTH_MAX) } : {}),
+    ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
+    ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
+    ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
+  }
+}
+
+function decodeProgress(fields: MessageFields): Progress {
+  return {
+    revision: fields.integer('revision', 1),
+    phase: fields.oneOf('phase', PHASES),
+    ...(fields.has('reason') ? { reason: fields.text('reason', LINK_REASON_LENGTH_MAX) } : {}),
+  }
+}
+
+function decodeFallback(fields: MessageFields): NonNullable<GroupReport['fallback']> {
+  return { from: fields.integer('from', 1), reason: fields.text('reason', LINK_REASON_LENGTH_MAX) }
+}
+
+/** The field `history` of a message of central, where it has one. */
+export function decodeHistory(fields: MessageFields): { readonly history?: HistoryMark } {
+  return fields.has('history') ? { history: fields.map('history', decodeMark) } : {}
+}
+
+/** What a `hello` says of the centrals that the agent knows. */
+export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
+  if (!fields.has('history')) return {}
+  const history = fields.nullable('history', name => fields.map(name, decodeMark))
+  const borrowed = !fields.has('borrowed')
+    ? []
+    : fields.list('borrowed', LINK_RUNS_MAX, (item, path) => {
+        const one = new MessageFields(item, path)
+        return {
+          group: one.name('group'),
+          revision: one.integer('revision', 1),
+          digest: one.digest('digest'),
+        }
+      })
+  const heard = { history, ...(borrowed.length === 0 ? {} : { borrowed }) }
+  if (!fields.has('met')) return heard
+  const met = fields.map('met', one => ({
+    address: one.text('address', LINK_TEXT_LENGTH_MAX),
+    claim: one.map('claim', decodeClaim),
+    isLooking: one.boolean('isLooking'),
+  }))
+  return { ...heard, met }
+}
+
+export function decodeClaim(fields: MessageFields): Claim {
+  return { seq: fields.integer('seq'), wallMs: fields.integer('wallMs') }
+}
+
+export function decodeRuns(fields: MessageFields): RunsMessage {
+  const groups = fields.list('groups', LINK_RUNS_MAX, (item, path) =>
+    decodeRun(new MessageFields(item, path)),
+  )
+  return { t: 'runs', groups, isLast: fields.boolean('isLast') }
+}
+
+function decodeMark(fields: MessageFields): HistoryMark {
+  return {
+    timeline: fields.integer('timeline'),
+    claim: fields.map('claim', decodeClaim),
+    seq: fields.integer('seq'),
+  }
+}
+
+function decodeRun(fields: MessageFields): GroupRun {
+  const run = {
+    group: fields.name('group'),
+    active: fields.nullable('active', name => fields.digest(name)),
+    highest: fields.integer('highest'),
+  }
+  if (!fields.has('proof')) return run
+  const proof = fields.map('proof', one => ({
+    timeline: one.integer('timeline'),
+    epoch: one.integer('epoch'),
+    revision: one.integer('revision', 1),
+    digest: one.digest('digest'),
+    sizeBytes: one.integer('sizeBytes', 0, LINK_BLOB_BYTES_MAX),
+    signature: one.bytes('signature', LINK_PROOF_BYTES_MAX),
+  }))
+  return { ...run, proof }
+}
+
+export function decodeApps(fields: MessageFields): AppsMessage {
+  return { t: 'apps', apps: fields.list('apps', LINK_APPS_MAX, decodeApp) }
+}
+
+function decodeApp(item: CborValue, path: string): AppReport {
+  const fields = new MessageFields(item, path)
+  const commit = (name: string): string => fields.text(name, LINK_TEXT_LENGTH_MAX)
+  return {
+    name: commit('name'),
+    state: fields.oneOf('state', APP_STATES),
+    wanted: fields.nullable('wanted', commit),
+    applied: fields.nullable('applied', commit),
+    reason: commit('reason'),
+    services: fields.list('services', LINK_APP_SERVICES_MAX, (service, place) => {
+      const one = new MessageFields(service, place)
+      return {
+        name: one.text('name', LINK_TEXT_LENGTH_MAX),
+        health: one.text('health', LINK_TEXT_LENGTH_MAX),
+      }
+    }),
+  }
+}
+
+export function decodeSteer(fields: MessageFields): SteerMessage {
+  return {
+    t: 'steer',
+    n: fields.integer('n'),
+    app: fields.text('app', LINK_TEXT_LENGTH_MAX),
+    action: fields.oneOf('action', APP_ACTIONS),
+    ...(fields.has('to') ? { to: fields.text('to', LINK_TEXT_LENGTH_MAX) } : {}),
+    ...(fields.has('request') ? { request: fields.text('request', LINK_TEXT_LENGTH_MAX) } : {}),
+  }
+}
+
+export function decodeSteered(fields: MessageFields): SteeredMessage {
+  return {
+    t: 'steered',
+    n: fields.integer('n'),
+    ...(fields.has('code') ? { code: fields.text('code', LINK_TEXT_LENGTH_MAX) } : {}),
+    ...(fields.has('message') ? { message: fields.text('message', LINK_REASON_LENGTH_MAX) } : {}),
+  }
+}

@@ -1,0 +1,21 @@
+import { createHash } from 'node:crypto'
+import test from 'ava'
+import { silentLogger } from '../../../lib/ports/logger.ts'
+import { testLinkConformance } from '../conformance.ts'
+import { startLoopbackDht } from './loopback-dht.test.kit.ts'
+import { createSwarmTransport } from './swarm-link.ts'
+
+const dht = await startLoopbackDht()
+const transport = createSwarmTransport({
+  bootstrap: dht.bootstrap,
+  logger: silentLogger,
+  // Servers of one key are told apart here by where they are.
+  topicOf: ({ address }) => createHash('sha256').update(address).digest(),
+})
+test.after.always(async () => {
+  await transport.close()
+  await dht.close()
+})
+
+// One after the other: each server is a node of the DHT that has to announce itself first.
+testLinkConformance(test.serial, 'swarm', () => ({ transport, address: '127.0.0.1:0', crowd: 20 }))

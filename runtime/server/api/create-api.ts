@@ -1,0 +1,75 @@
+import { Server } from 'node:tls'
+import type { FastifyInstance } from 'fastify'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import type { ApiDependencies } from './api-context.ts'
+import { buildApp } from './build-app.ts'
+import { createStreamLimits } from './event-stream.ts'
+import { isLoopback } from '../../core/contract/rest-terms.ts'
+import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
+import { Sessions } from './sessions/sessions.ts'
+
+export interface Api {
+  /**
+   * Listens on `host:port` (`[::1]:port` for IPv6; port 0 takes a free one) and answers the base URL. Throws
+   * `KONOR_API_INSECURE_BIND` without TLS off loopback, `KONOR_API_LISTEN_FAILED` when the port is taken.
+   */
+  listen(address: string, tls?: TlsFiles): Promise<string>
+  /** Takes no more requests, ends event streams, lets answers under way finish. */
+  close(): Promise<void>
+}
+
+/** The REST surface of a central over its `Control`. */
+export async function createApi(dependencies: ApiDependencies): Promise<Api> {
+  const closing = new AbortController()
+  const context = {
+    ...dependencies,
+    kinds: dependencies.kinds ?? KINDS,
+    pages: dependencies.pages ?? new Map(),
+    sessions:
+      dependencies.sessions ?? new Sessions({ ...dependencies, secret: dependencies.random.bytes(32) }),
+    closing: closing.signal,
+    streams: createStreamLimits(),
+  }
+  const apps: FastifyInstance[] = []
+  const renewals: (() => void)[] = []
+  return {
+    async listen(address, tls) {
+      const { host, port } = parseAddress(address)
+      if (tls === undefined && dependencies.options.insecureHttp !== true && !isLoopback(host))
+        throw new KonorError(
+          'KONOR_API_INSECURE_BIND',
+          `${address} is not a loopback address: set --tls-cert and --tls-key, or use --insecure-http to send API keys unencrypted`,
+        )
+      const app = await buildApp(context, tls)
+      apps.push(app)
+      if (tls !== undefined && app.server instanceof Server)
+        renewals.push(renewCertificate(app.server, tls, dependencies))
+      try {
+        return await app.listen({ host, port })
+      } catch (cause) {
+        throw new KonorError(
+          'KONOR_API_LISTEN_FAILED',
+          `cannot listen on ${address}: set a different address with --http`,
+          {
+            cause,
+          },
+        )
+      }
+    },
+    async close() {
+      closing.abort()
+      for (const stop of renewals.splice(0)) stop()
+      await Promise.all(apps.map(app => app.close()))
+    },
+  }
+}
+
+function parseAddress(address: string): { readonly host: string; readonly port: number } {
+  const [, bracketed, plain, portText] = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(address) ?? []
+  const host = bracketed ?? plain
+  const port = Number(portText)
+  if (host === undefined || port > 65_535)
+    throw new KonorError('KONOR_API_LISTEN_FAILED', `${address}: expected HOST:PORT, such as 127.0.0.1:7600`)
+  return { host, port }
+}

@@ -1,0 +1,179 @@
+import { once } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { ResetView } from '../../core/contract/reads.ts'
+import type { EventView } from '../../core/contract/views.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import {
+  EVENT_HEARTBEAT_MS,
+  EVENT_STALL_MS_MAX,
+  EVENT_STREAMS_PER_CLIENT_MAX,
+} from '../../core/contract/rest-terms.ts'
+import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import type { Metrics } from './metrics/create-metrics.ts'
+
+interface Stream {
+  readonly raw: ServerResponse
+  readonly events: AsyncIterable<EventView | ResetView>
+  readonly signal: AbortSignal
+  /** Whether its reader still may; asked when a key was revoked, and at each heartbeat. */
+  readonly mayRead: () => boolean
+  /** The event as its reader may see it; undefined when it is hidden. */
+  readonly redact: (event: EventView | ResetView) => EventView | ResetView | undefined
+  readonly group: string | undefined
+  /** Whether each event names its type as the type of the message, too. */
+  readonly isTyped: boolean
+  /** Whether its reader may still read; asked when a key was revoked, and now and then. */
+  readonly isAllowed?: () => boolean
+  readonly clock: Clock
+  readonly metrics: Metrics
+}
+
+/**
+ * Writes events until the reader leaves, the server closes or the events end. While the reader's socket is full
+ * nothing more is read from the source, whose own bound then ends a reader that stays too slow: it connects again
+ * with the id it had, and nothing is lost.
+ */
+export async function streamEvents(stream: Stream): Promise<void> {
+  const { raw, signal, mayRead, group, isTyped, metrics } = stream
+  let passedId: string | undefined
+  const stopHeartbeat = repeat(stream.clock, EVENT_HEARTBEAT_MS, () => {
+    if (!mayRead() || raw.writableNeedDrain) return
+    raw.write(heartbeatFrame(passedId))
+    passedId = undefined
+  })
+  try {
+    for await (const event of stream.events) {
+      if (signal.aborted || (isRevocation(event) && !mayRead())) break
+      const isWanted = 'reset' in event || group === undefined || concernsGroup(event, group)
+      const visible = isWanted ? stream.redact(event) : undefined
+      if (visible === undefined) {
+        passedId = event.id
+        continue
+      }
+      passedId = undefined
+      metrics.count('konor_events_sent_total', {})
+      if (!raw.write(eventFrame(visible, isTyped))) await drained(stream)
+    }
+  } catch (error) {
+    if (signal.aborted) return
+    if (!isKonorError(error, 'KONOR_ENGINE_SLOW_CONSUMER')) throw error
+    metrics.count('konor_events_slow_consumers_total', {})
+  } finally {
+    stopHeartbeat()
+    raw.end()
+  }
+}
+
+function isRevocation(event: EventView | ResetView): boolean {
+  return !('reset' in event) && /^(key|person)\.revoked$/.test(event.type)
+}
+
+/** Waits until the reader has taken what was written; one that takes nothing for too long is let go. */
+async function drained({ raw, signal, clock }: Stream): Promise<void> {
+  const stopWaiting = clock.startTimer(EVENT_STALL_MS_MAX, () => raw.destroy())
+  try {
+    await once(raw, 'drain', { signal })
+  } finally {
+    stopWaiting()
+  }
+}
+
+function repeat(clock: Clock, everyMs: number, act: () => void): () => void {
+  let cancel = clock.startTimer(everyMs, tick)
+  function tick(): void {
+    act()
+    cancel = clock.startTimer(everyMs, tick)
+  }
+  return () => cancel()
+}
+
+/** Position in the public events: `TIMELINE-SEQ.K`. */
+export const EVENT_ID_PATTERN = '^[0-9]{1,15}-[0-9]{1,15}\\.[0-9]{1,15}$'
+
+/** Where to begin: after an event, or so long ago. */
+export const sinceSchema: Schema = {
+  type: 'string',
+  pattern: `${EVENT_ID_PATTERN}|${DURATION_PATTERN}`,
+  title: 'an event ID or a duration,',
+  examples: ['1-42.0', '10m', '1h30m'],
+}
+
+/**
+ * One event as `text/event-stream` writes it. JSON holds no line break, so one `data` line is enough. A browser hears
+ * only types that it names beforehand: untyped, it hears all.
+ */
+function eventFrame(event: EventView | ResetView, isTyped = true): string {
+  if ('reset' in event) {
+    const { id, groups, nodes } = event
+    return `id: ${id}\nevent: reset\ndata: ${JSON.stringify({ id, groups, nodes })}\n\n`
+  }
+  const type = isTyped ? `event: ${event.type}\n` : ''
+  return `id: ${event.id}\n${type}data: ${JSON.stringify(event)}\n\n`
+}
+
+/**
+ * Breaks a silence. With an id it also moves the reader's position past events that its filter hid: an `id` line
+ * without `data` dispatches nothing but is remembered (HTML standard, 9.2.6).
+ */
+function heartbeatFrame(passedId: string | undefined): string {
+  return passedId === undefined ? ': heartbeat\n\n' : `: heartbeat\nid: ${passedId}\n\n`
+}
+
+/** Whether an event concerns a group: its own address, one below it, or one that names it in its data. */
+function concernsGroup(event: EventView, group: string): boolean {
+  const [, name] = event.address.split('/', 2)
+  const kind = event.address.slice(0, event.address.indexOf('/'))
+  return event.data['group'] === group || (name === group && GROUP_KINDS.has(kind))
+}
+
+const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'sub'])
+
+export const EVENT_STREAM = 'text/event-stream'
+
+/**
+ * The connection ends with its stream. One that is kept for further requests would hold up a server that closes, until
+ * nobody has asked anything on it for more than a minute.
+ */
+export const STREAM_HEADERS = { 'Content-Type': EVENT_STREAM, 'X-Accel-Buffering': 'no', Connection: 'close' }
+
+/** Counts the open event streams of each client: one that forgets to close them takes no place of others. */
+export interface StreamLimits {
+  /** Takes a place, or throws `KONOR_API_STREAMS_EXHAUSTED`. The answer gives it back; calling it twice is fine. */
+  take(client: string): () => void
+  readonly open: number
+}
+
+export function createStreamLimits(perClientMax = EVENT_STREAMS_PER_CLIENT_MAX): StreamLimits {
+  const byClient = new Map<string, number>()
+  let open = 0
+  return {
+    take(client) {
+      const own = byClient.get(client) ?? 0
+      if (own >= perClientMax) throw exhausted(perClientMax)
+      open++
+      byClient.set(client, own + 1)
+      let taken = true
+      return () => {
+        if (!taken) return
+        taken = false
+        open--
+        const left = (byClient.get(client) ?? 1) - 1
+        if (left > 0) byClient.set(client, left)
+        else byClient.delete(client)
+      }
+    },
+    get open() {
+      return open
+    },
+  }
+}
+
+function exhausted(bound: number): KonorError {
+  return new KonorError(
+    'KONOR_API_STREAMS_EXHAUSTED',
+    `you already have ${bound} open event streams: close one first`,
+    { details: { bound } },
+  )
+}

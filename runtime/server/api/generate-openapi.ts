@@ -1,0 +1,40 @@
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import type { Control } from '../../core/contract/control.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { buildApp } from './build-app.ts'
+import { createStreamLimits } from './event-stream.ts'
+import { createMetrics } from './metrics/create-metrics.ts'
+import { Sessions } from './sessions/sessions.ts'
+
+/** The OpenAPI 3.1 document of all routes, as the text of `docs/reference/openapi.json`. */
+export async function generateOpenApi(version: string): Promise<string> {
+  const health: Control['health'] = () => ({
+    ready: false,
+    checks: [],
+    cluster: '',
+    timeline: 0,
+    epoch: 0,
+    version,
+  })
+  const app = await buildApp({
+    // Declaring the routes asks a control for its version only; no request is ever served.
+    control: { health } as Control,
+    logger: silentLogger,
+    clock: nodeClock,
+    random: nodeRandom,
+    metrics: createMetrics(version),
+    kinds: KINDS,
+    pages: new Map(),
+    sessions: new Sessions({ secret: new Uint8Array(32), clock: nodeClock, random: nodeRandom }),
+    options: {},
+    closing: AbortSignal.abort(),
+    streams: createStreamLimits(),
+  })
+  try {
+    return `${JSON.stringify(app.swagger(), null, 2)}\n`
+  } finally {
+    await app.close()
+  }
+}

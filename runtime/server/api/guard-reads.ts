@@ -1,0 +1,244 @@
+import { type Address, addressNamed, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { DiffView, Keep, PlanView, StateReads } from '../../core/contract/reads.ts'
+import type { RequestView } from '../../core/contract/request-views.ts'
+import type { DocumentView, Page, PathView, RunningView } from '../../core/contract/views.ts'
+import { notifyIn } from '../../core/governance/notify.ts'
+import { kept } from '../../core/governance/reader.ts'
+import type { Reader } from '../../core/governance/vocabulary.ts'
+import type { Plan } from '../../core/planner/plan.ts'
+import { hostOf, shownAddress } from '../../lib/sealing/sealed-address.ts'
+import { guardDeployments } from './guard-deployments.ts'
+import { redactGroup, redactGroupNode, redactNode, redactRevision, redactVersion } from './redact.ts'
+
+/**
+ * Reads as a person may do them: what a namespace keeps from them is refused, and lists leave it out before they are
+ * cut into pages.
+ */
+export function guardReads(reads: StateReads, reader: Reader): StateReads {
+  const actors: StateReads['actors'] = (page, filter) =>
+    reads.actors(page, { ...filter, keep: address => reader.sees(address) })
+  const document: StateReads['document'] = (kind, name) => {
+    if (isPath(name)) demandPath(reader, name)
+    // As in the catalog, an offer for other teams is not found.
+    if (kind === 'offer') always.offer(name)
+    demandListed(reader, kind, name)
+    return hideWebhooks(reader, kind, reads.document(kind, name))
+  }
+  const documents: StateReads['documents'] = (kind, page) => {
+    const { items, next } = reads.documents(kind, page, name =>
+      kind === 'offer' ? reader.seesOffer(name) : reader.sees(addressNamed(kind, name)),
+    )
+    return { items: items.map(one => hideWebhooks(reader, kind, one)), next }
+  }
+  const always = { ...guardDeployments(reads, reader), actors, document, documents }
+  if (reader.seesAll) return over(reads, always)
+  const ofPath = <Rest extends readonly unknown[], Result>(read: (path: string, ...rest: Rest) => Result) => {
+    return (path: string, ...rest: Rest): Result => {
+      demandPath(reader, path)
+      return read(path, ...rest)
+    }
+  }
+  const ofGroup = <Rest extends readonly unknown[], Result>(
+    read: (group: string, ...rest: Rest) => Promise<Result>,
+  ) => {
+    return async (group: string, ...rest: Rest): Promise<Result> => {
+      demandListed(reader, 'group', group)
+      demandGroup(reads, reader, group)
+      const found = await read(group, ...rest)
+      // An older revision may have layered paths that the group does not list any more.
+      if (reader.isKept(sourcesIn(found))) throw kept(`some ConfigSets of group ${group} at that revision`)
+      return found
+    }
+  }
+  return over(reads, {
+    async key(path, key, version) {
+      return withListedGroups(reader, await ofPath(reads.key)(path, key, version))
+    },
+    path: async (path, version) => withListedGroups(reader, await ofPath(reads.path)(path, version)),
+    history: (path, page) => mapPage(ofPath(reads.history)(path, page), one => redactVersion(reader, one)),
+    async changes(path, page, key) {
+      return mapPage(await ofPath(reads.changes)(path, page, key), one => redactVersion(reader, one))
+    },
+    paths: (prefix, page) => reads.paths(prefix, page, path => reader.may('viewer', path)),
+    findKeys: (words, limit) => reads.findKeys(words, limit, path => reader.may('viewer', path)),
+    ...guardFleet(reads, reader),
+    effective: ofGroup(reads.effective),
+    groupDiff: ofGroup(reads.groupDiff),
+    // A job that is kept from the reader is not found.
+    jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(always.job(id).id)),
+    ...always,
+  })
+}
+
+/** Groups, nodes and policies. */
+function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
+  const group = (name: string): string => demandListed(reader, 'group', name)
+  return {
+    group: name => redactGroup(reader, reads.group(group(name))),
+    groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
+    groupRevisions: (name, page) =>
+      mapPage(reads.groupRevisions(group(name), page), one => redactRevision(reader, name, one)),
+    groupNodes: (name, page, filter) =>
+      mapPage(reads.groupNodes(group(name), page, filter), one => redactGroupNode(reader, name, one)),
+    oddNodes: name => reads.oddNodes(group(name)).map(one => redactGroupNode(reader, name, one)),
+    node: name => redactNode(reader, reads.node(demandListed(reader, 'node', name))),
+    nodes: page => mapPage(reads.nodes(page, listed(reader, 'node')), one => redactNode(reader, one)),
+    nodeBriefs: () => reads.nodeBriefs().filter(({ name }) => listed(reader, 'node')(name)),
+    nodeMap(query) {
+      if (query.group !== undefined) group(query.group)
+      return reads.nodeMap(query, address => reader.sees(address))
+    },
+    policy: name => reads.policy(demandListed(reader, 'policy', name)),
+    policies: page => reads.policies(page, listed(reader, 'policy')),
+  }
+}
+
+function mapPage<Item>({ items, next }: Page<Item>, change: (item: Item) => Item): Page<Item> {
+  return { items: items.map(change), next }
+}
+
+/** The filter for a list of one kind. */
+export function listed(reader: Reader, kind: string): Keep {
+  return name => reader.sees(addressNamed(kind, name))
+}
+
+/** Returns the name. A hidden resource is reported as not found. */
+export function demandListed(reader: Reader, kind: string, name: string): string {
+  if (listed(reader, kind)(name)) return name
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_FOUND',
+    `${kind} ${name} not found, or your roles do not allow you to view it`,
+  )
+}
+
+/** Cluster-wide state is for every caller, or with strict access for operators only. */
+export function demandClusterWide(reader: Reader, what: string): void {
+  if (reader.isStrict) throw kept(what)
+}
+
+/** A ConfigSet names the groups that run other versions of it. */
+function withListedGroups<View extends Pick<PathView, 'running' | 'startsFrom'>>(
+  reader: Reader,
+  view: View,
+): View {
+  const filter = (versions: readonly RunningView[]) =>
+    versions.map(one => ({ ...one, groups: one.groups.filter(listed(reader, 'group')) }))
+  const { running, startsFrom } = view
+  return {
+    ...view,
+    ...(running && { running: filter(running) }),
+    ...(startsFrom && { startsFrom: filter(startsFrom) }),
+  }
+}
+
+/** Copying would lose the reads of a central whose role may change: they are looked up at each call. */
+function over(reads: StateReads, guarded: Partial<StateReads>): StateReads {
+  return Object.assign(Object.create(reads) as StateReads, guarded)
+}
+
+/** For what shows the state as it is, with everything in it. */
+export function demandAll({ seesAll }: Reader, what: string): void {
+  if (!seesAll) throw kept(what)
+}
+
+/** One actor as it is. Drafts are also kept from people who may look at everything that is published. */
+export function demandActor(reader: Reader, address: string): void {
+  demandAll(reader, 'the internal state of actors')
+  if (reader.isKept(address)) throw kept(address)
+}
+
+/** A plan without the groups that layer paths which the reader may not see. Its digest covers them all the same. */
+export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view: PlanView): PlanView {
+  if (reader.seesAll) return view
+  const plan = view.plan as unknown as Plan
+  if (reader.isKept([plan.heads, plan.documents ?? null] as unknown as CborValue))
+    throw kept('part of this plan')
+  const groups = plan.groups.filter(
+    ({ group, sets }) => !isClosed(reads, reader, group) && sets.every(path => reader.may('viewer', path)),
+  )
+  return { ...view, plan: { ...plan, groups } as unknown as CborValue }
+}
+
+/**
+ * A difference without the groups that layer paths which the reader may not see. Refused when the change itself is of
+ * such a path.
+ */
+export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
+  for (const { address, changes } of diff.documents ?? []) {
+    const path = `/${restOf(address as Address)}`
+    if (reader.isKept(address)) throw kept(reader.isKept(path) && !reader.isStrict ? path : address)
+    const tellsWebhooks =
+      kindOf(address as Address) === 'namespace' && changes.some(({ key }) => key === 'notify')
+    if (tellsWebhooks && !reader.may('admin', path)) throw kept(`the webhooks of ${path}`)
+  }
+  if (reader.seesAll) return diff
+  for (const { path } of diff.sets) demandPath(reader, path)
+  const hidden = diff.groups
+    .filter(one => isClosed(reads, reader, one.group) || reader.isKept(sourcesIn({ groups: [one] })))
+    .map(({ group }) => group)
+  if (hidden.length === 0) return diff
+  const groups = diff.groups.filter(({ group }) => !hidden.includes(group))
+  return { ...diff, groups, hidden: hidden.filter(group => !reader.isKept(groupAddress(group))) }
+}
+
+/** The difference that a request makes, without the paths that are kept from somebody who has a say in others. */
+export function shownRequestDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
+  return shownDiff(reads, reader, {
+    ...diff,
+    sets: diff.sets.filter(({ path }) => reader.may('viewer', path)),
+  })
+}
+
+/** A request without the changes and manifests of paths that the reader may not see. `base` names what it changes. */
+export function shownRequest(reader: Reader, request: RequestView): RequestView {
+  const isShown = (path: string): boolean => !isPath(path) || reader.may('viewer', path)
+  if (reader.seesAll || Object.keys(request.base).every(isShown)) return request
+  // Manifests are one text, which is left out as a whole: the difference has the part that may be seen.
+  const { documents: _, ...rest } = request
+  return { ...rest, changes: request.changes.filter(({ path }) => isShown(path)), problems: [] }
+}
+
+export function demandPath(reader: Reader, path: string): void {
+  if (!reader.may('viewer', path)) throw kept(path)
+}
+
+function demandGroup(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): void {
+  if (isClosed(reads, reader, group)) throw kept(`the configuration of group ${group}`)
+}
+
+/** Whether the reader may not read the configuration of a group. A group that does not exist yet is open. */
+function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): boolean {
+  if (reader.reads(groupAddress(group))) return false
+  try {
+    reads.group(group)
+    return true
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')) return false
+    throw thrown
+  }
+}
+
+/** The paths that values come from. */
+function sourcesIn(view: unknown): string[] {
+  const { from = {}, groups = [] } = view as {
+    readonly from?: Readonly<Record<string, string>>
+    readonly groups?: readonly { readonly changes: readonly { readonly from?: string }[] }[]
+  }
+  const changed = groups.flatMap(({ changes }) => changes.flatMap(one => one.from ?? []))
+  return [...Object.values(from), ...changed]
+}
+
+/**
+ * A document as somebody may read it. Of the webhooks that a Namespace names its admins see the sealed address, which
+ * they may give back, and everybody else the host. Of an address that is stored in plain, nobody sees more than that.
+ */
+function hideWebhooks(reader: Reader, kind: string, view: DocumentView): DocumentView {
+  const notify = notifyIn(kind, view as Readonly<Record<string, CborValue>>)
+  if (notify.length === 0) return view
+  const shown = reader.may('admin', String(view.path)) ? shownAddress : hostOf
+  return { ...view, notify: notify.map(one => ({ ...one, url: shown(one.url) })) as unknown as CborValue }
+}

@@ -1,0 +1,202 @@
+import type { FastifyDynamicSwaggerOptions } from '@fastify/swagger'
+import type { FastifyContextConfig } from 'fastify'
+import { API_VERSION } from '../../core/manifest/schemas.ts'
+import type { Schema } from '../../core/manifest/json-schema.ts'
+import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
+import { PROBLEM_MEDIA_TYPE } from '../../core/contract/problem.ts'
+import { EVENT_STREAM } from './event-stream.ts'
+import { nameSchemas, named, type OpenApiDocument, type Operation } from './openapi-names.ts'
+import { JSON_TYPE, RAW_TYPE, YAML_TYPE } from './representations.ts'
+
+const DESCRIPTION = `Konorkestra rolls configuration out to processes, and rolls it back when they reject it.
+
+Errors are RFC 9457 problem details with a stable \`code\`. Each code has a documentation page.
+
+Writes return 202 with a job. Send \`Prefer: wait=SECONDS\` to wait for the job to finish. Send \`If-Match\`
+with a version for a compare-and-set. Send \`Idempotency-Key\` to make a write safe to retry. A write that
+does not list that header runs again when you repeat it.
+
+Every response has a \`Konor-Index\` header. Pass it as \`?index=\` to wait until a central has reached that
+position, or use \`?fresh=true\` for a linearizable read.
+
+You can percent-encode a whole path parameter, including its slashes.`
+
+/** How the OpenAPI 3.1 document is made from the route schemas. */
+export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
+  const facts = new Map<string, FastifyContextConfig>()
+  return {
+    openapi: {
+      openapi: '3.1.0',
+      info: {
+        title: 'Konorkestra',
+        description: DESCRIPTION,
+        version,
+        license: { name: 'MIT', identifier: 'MIT' },
+      },
+      servers: [{ url: '/', description: 'The central that serves this document' }],
+      components: {
+        securitySchemes: {
+          apiKey: { type: 'apiKey', in: 'header', name: 'X-API-Key' },
+          bearer: { type: 'http', scheme: 'bearer' },
+        },
+      },
+      security: [{ apiKey: [] }, { bearer: [] }],
+    },
+    transform({ schema, url, route }) {
+      const path = url.replaceAll(/:(\w+)/g, '{$1}')
+      facts.set(`${String(route.method).toLowerCase()} ${path}`, route.config ?? {})
+      return { schema, url }
+    },
+    transformObject: document =>
+      documentEdges(('openapiObject' in document ? document.openapiObject : {}) as OpenApiDocument, facts),
+    refResolver: {
+      buildLocalReference: (json, _baseUri, _fragment, index) =>
+        typeof json['$id'] === 'string' ? json['$id'] : `schema${index}`,
+    },
+  }
+}
+
+/**
+ * Completes the document with what route schemas do not say: names of operations, headers of requests and answers, and
+ * the bodies that a parser turns into another shape before they are validated. Clients are generated from it.
+ */
+function documentEdges(
+  document: OpenApiDocument,
+  facts: ReadonlyMap<string, FastifyContextConfig>,
+): OpenApiDocument {
+  for (const [path, operations] of Object.entries(document.paths ?? {}))
+    for (const [method, operation] of Object.entries(operations)) {
+      const said = facts.get(`${method} ${path}`) ?? {}
+      const { isVersioned = false, takesManifests = false } = said
+      operation.operationId = operationId(method, path)
+      const headers =
+        method === 'get' ? readHeaders(path, isVersioned) : writeHeaders(method, said, operation)
+      if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
+      if (takesManifests) documentManifests(operation)
+      if (makesJob(operation)) operation.responses['422'] = jobFailed()
+      documentOptionalBody(operation)
+      for (const [status, response] of Object.entries(operation.responses)) {
+        response.headers = answerHeaders(status, method, isVersioned, operation)
+        documentTexts(response.content ?? {})
+      }
+    }
+  Object.assign(document.components.schemas, { Manifest: manifest })
+  return nameSchemas(document)
+}
+
+/** `GET /api/v1/groups/{name}/nodes` is `getGroupsNameNodes`; a slash at the end makes a path a list. */
+function operationId(method: string, path: string): string {
+  const words = path
+    .replace(/^\/api\/v1\//, '')
+    .split(/[^a-zA-Z0-9]+/)
+    .filter(Boolean)
+  const named = words.map(word => word[0]?.toUpperCase() + word.slice(1)).join('')
+  return `${method}${named}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
+}
+
+function readHeaders(path: string, isVersioned: boolean): object[] {
+  if (path === '/api/v1/events')
+    return [header('Last-Event-ID', 'Resume after the event with this `id`. Takes precedence over `since`.')]
+  return isVersioned
+    ? [header('If-None-Match', 'A cached `ETag`. The response is 304 if it is still current.')]
+    : []
+}
+
+function writeHeaders(method: string, said: FastifyContextConfig, operation: Operation): object[] {
+  if (operation.security?.length === 0) return []
+  const once = header(
+    'Idempotency-Key',
+    'Central applies repeated writes with the same key only once, for 24 hours.',
+  )
+  const writes = [
+    ...(said.happensAgain === true ? [] : [once]),
+    header(
+      'Konor-Message',
+      'A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.',
+    ),
+  ]
+  if (!makesJob(operation)) return writes
+  writes.unshift(
+    header('Prefer', '`wait=SECONDS` delays the response until the job finishes or the time expires.'),
+  )
+  if (said.isVersioned !== true && method !== 'delete') return writes
+  return [
+    ...writes,
+    header('If-Match', 'The expected `ETag`, such as `"7"`. The response is 412 if it does not match.'),
+    header('If-None-Match', '`*` requires that the resource does not exist yet.'),
+  ]
+}
+
+function answerHeaders(status: string, method: string, isVersioned: boolean, operation: Operation): object {
+  const all = {
+    'Konor-Index': answered(
+      'The journal position of this central. Pass it as `?index=` to read at least this state.',
+    ),
+  }
+  if (status === 'default')
+    return { ...all, 'Retry-After': answered('Seconds to wait before a retry, for status 429 and 503.') }
+  if (method !== 'get' && makesJob(operation))
+    return {
+      ...all,
+      Location: answered('The URL of the job.'),
+      'Preference-Applied': answered('The maximum wait time that central applied.'),
+    }
+  if (!isVersioned) return all
+  return { ...all, ETag: answered('The version of the resource.'), Vary: answered('`Accept`') }
+}
+
+const makesJob = ({ responses }: Operation): boolean =>
+  responses['202']?.content?.[JSON_TYPE]?.schema['$ref'] === named('Job').$ref
+const text: Schema = { type: 'string' }
+const header = (name: string, description: string): object => ({
+  name,
+  in: 'header',
+  required: false,
+  schema: text,
+  description,
+})
+const answered = (description: string): object => ({ schema: text, description })
+
+const manifest: Schema = {
+  type: 'object',
+  required: ['apiVersion', 'kind', 'metadata', 'spec'],
+  properties: {
+    apiVersion: { const: API_VERSION },
+    kind: text,
+    metadata: { type: 'object' },
+    spec: { type: 'object' },
+  },
+  description: 'One manifest document, as defined in docs/reference/manifest.schema.json',
+}
+
+const jobFailed = (): Operation['responses'][string] => ({
+  description:
+    'An error. With `Prefer: wait`, the code can be `KONOR_API_JOB_FAILED`. That error also includes every field of the `Job`.',
+  content: { [PROBLEM_MEDIA_TYPE]: { schema: named('Problem') } },
+})
+
+/** A route takes a missing body as null; to a client it is a body that may be left out. */
+function documentOptionalBody({ requestBody }: Operation): void {
+  const json = requestBody?.content[JSON_TYPE]
+  const type = json?.schema['type']
+  if (requestBody === undefined || json === undefined || !Array.isArray(type) || !type.includes('null'))
+    return
+  requestBody.required = false
+  json.schema = { ...json.schema, type: 'object' }
+}
+
+/** A route has one schema for all its media types, but a stream and a bare value are text. */
+function documentTexts(content: Record<string, { schema: Schema }>): void {
+  if (content[JSON_TYPE] === undefined) return
+  for (const type of [EVENT_STREAM, RAW_TYPE]) if (type in content) content[type] = { schema: text }
+}
+
+function documentManifests(operation: Operation): void {
+  const sources = operation.requestBody?.content[JSON_TYPE]?.schema
+  if (operation.requestBody === undefined || sources === undefined) return
+  operation.requestBody.content = {
+    [JSON_TYPE]: { schema: { anyOf: [named('Manifest'), { type: 'array', items: named('Manifest') }] } },
+    [YAML_TYPE]: { schema: { type: 'string', description: 'YAML documents, separated by `---`' } },
+    [SOURCES_MEDIA_TYPE]: { schema: sources },
+  }
+}

@@ -1,0 +1,34 @@
+import test from 'ava'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
+import { groupCase } from './group-cases.ts'
+
+function caseOf(group: object, ...nodes: readonly Partial<GroupNodeView>[]) {
+  const counts = { nodes: 3, live: 3, has: 2, applied: 2, programs: 3 }
+  const steady = { name: 'web', state: 'steady', committed: { revision: 4 }, held: [], counts }
+  const odd = nodes.map((one, at) => ({ node: `n${at}`, liveness: 'alive', active: 3, ...one }))
+  return groupCase(
+    { oddNodes: () => odd } as unknown as StateReads,
+    { ...steady, ...group } as unknown as GroupView,
+  )
+}
+
+test('a node has drifted when it is there and stays on another revision', t => {
+  const coming = { progress: { revision: 4, phase: 'staged' } }
+  t.is(caseOf({}, coming, { liveness: 'offline' }, { draining: true }), undefined)
+  t.like(caseOf({}, coming, { fallback: { from: 4, reason: 'billing died' } }), {
+    kind: 'group-drifted',
+    view: { reason: 'n1: serves revision 3 instead of 4 (billing died)' },
+  })
+})
+
+test('a refusal outweighs that a rollout waits, and a freeze is no case of each group', t => {
+  const rollout = { revision: 5, job: 'j', needsPerson: true, counts: { rejected: 1 } }
+  const waiting = { state: 'rolling', candidate: { revision: 5 }, rollout }
+  t.like(caseOf(waiting, { progress: { revision: 5, phase: 'rejected', reason: 'billing: too much' } }), {
+    kind: 'rollout-refused',
+    view: { reason: 'n0: billing: too much', verbs: ['abort', 'promote'] },
+  })
+  t.is(caseOf(waiting)?.kind, 'rollout-waits')
+  t.is(caseOf({ ...waiting, frozen: 'frozen since noon' }), undefined)
+})

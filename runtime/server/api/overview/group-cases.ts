@@ -1,0 +1,133 @@
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { BY_SOMEBODY } from '../../../monitoring/health/watch-rollouts.ts'
+import type { CaseView, NeedKind } from '../../../core/contract/overview-views.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
+import { waveText } from '../../../core/contract/wave-text.ts'
+import { canKeepRunning } from '../../../core/kinds/group/held.ts'
+import { spreadOf } from '../../../core/kinds/group/spread.ts'
+
+/** Something that needs somebody. Cases of one kind and cause are one item. */
+export interface Case {
+  readonly kind: NeedKind
+  readonly cause: string
+  readonly view: CaseView
+}
+
+export const ALL = { limit: Number.MAX_SAFE_INTEGER }
+/** Nodes that a reason names; of more it says how many. */
+const NAMED_MAX = 3
+
+/** What a group needs most, if anything: a group is never more than one case. */
+export function groupCase(reads: StateReads, group: GroupView): Case | undefined {
+  const { name, state, rollout, candidate, committed, wentBack } = group
+  const one = (kind: NeedKind, view: Omit<CaseView, 'name'>): Case => ({
+    kind,
+    cause: view.job ?? name,
+    view: { name, ...(committed && { committed: committed.revision }), ...view },
+  })
+  const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
+  if (state === 'degraded') {
+    const job = wentBack?.job ?? committed?.job
+    return one('group-degraded', { reason: group.reason ?? '', verbs: afterRollback, ...(job && { job }) })
+  }
+  if (rollout !== undefined && candidate !== undefined) {
+    const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
+    const refusing =
+      (rollout.counts['rejected'] ?? 0) > 0 ? named(reads, name, refusalOf(revision)) : undefined
+    const about = { revision, job, at }
+    // A freeze is one cause, whatever it holds up.
+    if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
+      return refusing === undefined
+        ? undefined
+        : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
+    const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
+    const waits = `${reachText(group)}; ${why ?? `${reachText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`}`
+    const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
+    return refusing === undefined
+      ? one('rollout-waits', { ...about, reason: waits, verbs })
+      : one('rollout-refused', { ...about, reason: refusing, waits, verbs })
+  }
+  if (state !== 'steady') return undefined
+  const held = group.held.filter(({ job }) => job === undefined)
+  if (held.length > 0) {
+    const { job, revision, reason = '', outcome } = wentBack ?? {}
+    const isByItself = (outcome === 'rolled-back' || outcome === 'failed') && !BY_SOMEBODY.test(reason)
+    return one(isByItself ? 'went-back' : 'group-held', {
+      reason: isByItself ? reason : '',
+      verbs: afterRollback,
+      held,
+      ...(job !== undefined && { job }),
+      ...(revision !== undefined && { revision }),
+    })
+  }
+  if (committed === null || group.counts.has >= group.counts.live) return undefined
+  const drift = named(reads, name, driftOf(committed.revision))
+  return drift === undefined ? undefined : one('group-drifted', { reason: drift })
+}
+
+/** What somebody wants to know before they let it go on. */
+function reachText(group: GroupView): string {
+  const { done, of, words } = spreadOf(group)
+  const wave = group.rollout?.wave
+  const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
+  const reach = `${words === 'applied' ? 'applied on' : 'delivered to'} ${done.toLocaleString('en')} of ${nodes}`
+  return wave === undefined ? reach : `${waveText(wave)}, ${reach}`
+}
+
+type Finding = (node: GroupNodeView) => string | undefined
+
+function refusalOf(revision: number): Finding {
+  return ({ progress }) =>
+    progress?.revision === revision && progress.phase === 'rejected'
+      ? (progress.reason ?? 'no reason given')
+      : undefined
+}
+
+/** A node that is away, drained or still fetching the revision has not drifted. */
+function driftOf(revision: number): Finding {
+  return ({ liveness, draining, active, progress, fallback }) => {
+    if (liveness !== 'alive' || draining === true || active === null || active === revision) return undefined
+    const isComing = progress?.revision === revision && progress.phase !== 'rejected'
+    if (isComing && fallback === undefined) return undefined
+    const why = fallback?.reason ?? progress?.reason
+    return `serves revision ${active} instead of ${revision}${why === undefined ? '' : ` (${why})`}`
+  }
+}
+
+/** The first nodes of which there is something to say, each as `NODE: WHAT`. */
+function named(reads: StateReads, group: string, finding: Finding): string | undefined {
+  const found = reads.oddNodes(group).flatMap(one => {
+    const what = finding(one)
+    return what === undefined ? [] : [`${one.node}: ${what}`]
+  })
+  if (found.length === 0) return undefined
+  const more = found.length > NAMED_MAX ? [`and ${found.length - NAMED_MAX} more`] : []
+  return [...found.slice(0, NAMED_MAX), ...more].join('; ')
+}
+
+/** Adds what costs a look-up each, so only for the cases that are shown: who asked, why, and the nodes named. */
+export function withDetails(reads: StateReads, view: CaseView): CaseView {
+  const { job: id, ...rest } = view
+  const job = id === undefined ? undefined : ifThere(() => reads.job(id))
+  // Refusals are kept as `NODE: REASON`.
+  const words = new Set(view.reason.match(/(?<=^|[:;] )[^\s:;]+(?=: )/g))
+  const nodes = [...words].filter(word =>
+    ifThere(() => reads.node(word))?.groups.some(({ group }) => group === view.name),
+  )
+  return {
+    ...(job && { job: job.id, by: job.by, at: job.finishedAt ?? job.createdAt }),
+    ...(job?.message !== undefined && { message: job.message }),
+    ...rest,
+    ...(nodes.length > 0 && { nodes }),
+  }
+}
+
+function ifThere<View>(read: () => View): View | undefined {
+  try {
+    return read()
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')) return undefined
+    throw thrown
+  }
+}

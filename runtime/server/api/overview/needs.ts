@@ -1,0 +1,188 @@
+import type { AlertView } from '../../../core/contract/analytics-views.ts'
+import type { DeploymentState, DeploymentView } from '../../../core/contract/deployment-views.ts'
+import {
+  NEED_TONES,
+  type NeedKind,
+  type NeedsView,
+  type NeedView,
+} from '../../../core/contract/overview-views.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { RequestView } from '../../../core/contract/request-views.ts'
+import type { SourceView } from '../../../core/contract/source-views.ts'
+import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
+import { ALL, type Case, groupCase, withDetails } from './group-cases.ts'
+
+/** Items of one kind: with more causes than this, the last item is all the others. */
+export const ITEMS_OF_KIND_MAX = 4
+/** Cases that an item tells of; the others are counted. */
+export const CASES_MAX = 5
+/** Deployments of one state whose causes are compared; the others are counted. */
+const DEPLOYMENTS_MAX = 100
+const REASON_LENGTH_MAX = 700
+
+/** What a reader may see, and nothing else. */
+export interface Looked {
+  readonly reads: StateReads
+  /** The open ones, with what keeps the reader from each step. */
+  readonly requests: readonly RequestView[]
+  /** Of the offers whose upgrades the reader may steer. */
+  readonly upgrades: readonly UpgradeView[]
+  /** What central can tell of the present only; left out for a moment of the past. */
+  readonly now?: {
+    readonly isFrozen: boolean
+    readonly alerts: readonly AlertView[]
+    readonly sources: readonly SourceView[]
+  }
+}
+
+/** All that stands still or went wrong until somebody acts, the gravest first; its size is bounded. */
+export async function needsOf({ reads, requests, upgrades, now }: Looked): Promise<NeedsView> {
+  const groups = reads.groups(ALL).items
+  const { cases: deployments, uncompared } = await deploymentCases(reads)
+  const own = [
+    ...groups.flatMap(group => groupCase(reads, group) ?? []),
+    ...deployments,
+    ...(now?.isFrozen === true ? [] : upgrades.flatMap(upgradeCases)),
+    ...requests.flatMap(requestCases),
+    ...(now?.sources.flatMap(sourceCases) ?? []),
+    ...(now?.isFrozen === true ? [frozenCase(groups)] : []),
+  ]
+  const items = fold([...own, ...alertCases(now?.alerts ?? [], own, groups)], uncompared).map(item => ({
+    ...item,
+    cases: item.cases.map(one =>
+      withDetails(reads, { ...one, reason: one.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
+    ),
+  }))
+  if (now === undefined)
+    return { items, unseen: ['Alerts, sources and the freeze status are not available for past times.'] }
+  const unknown = now.sources.filter(({ status }) => status.state === 'unknown').length
+  const sources = unknown === 1 ? '1 source' : `${unknown} sources`
+  return { items, unseen: unknown === 0 ? [] : [`This central has not polled ${sources}.`] }
+}
+
+type Uncompared = Partial<Record<NeedKind, number>>
+
+/** One item for each cause; `uncompared` are further cases of a kind, whose causes nobody looked at. */
+export function fold(cases: readonly Case[], uncompared: Uncompared = {}): readonly NeedView[] {
+  return (Object.keys(NEED_TONES) as NeedKind[]).flatMap(kind => {
+    const byCause = new Map<string, Case[]>()
+    for (const one of cases) {
+      if (one.kind !== kind) continue
+      const alike = byCause.get(one.cause) ?? []
+      alike.push(one)
+      byCause.set(one.cause, alike)
+    }
+    const itemOf = (some: readonly Case[], more = 0): NeedView => ({
+      kind,
+      count: some.length + more,
+      cases: some.slice(0, CASES_MAX).map(({ view }) => view),
+    })
+    const causes = [...byCause.values()].sort((one, other) => other.length - one.length)
+    const more = uncompared[kind] ?? 0
+    if (more === 0 && causes.length <= ITEMS_OF_KIND_MAX) return causes.map(some => itemOf(some))
+    const single = more > 0 ? 0 : ITEMS_OF_KIND_MAX - 1
+    return [
+      ...causes.slice(0, single).map(some => itemOf(some)),
+      { ...itemOf(causes.slice(single).flat(), more), isRemainder: true as const },
+    ]
+  })
+}
+
+const DEPLOYMENT_NEEDS = [
+  ['unknown', 'deployment-unknown'],
+  ['failed', 'deployment-failed'],
+  ['conflict', 'deployment-conflict'],
+  ['paused', 'deployment-waits'],
+  ['drifted', 'deployment-drifted'],
+  ['ready', 'deployment-held'],
+] as const satisfies readonly (readonly [DeploymentState, NeedKind])[]
+
+async function deploymentCases(reads: StateReads): Promise<{ cases: Case[]; uncompared: Uncompared }> {
+  // Most of the time all is well, and one walk over the deployments says so.
+  const { counts, held } = await reads.deployments({ limit: 1 })
+  const cases: Case[] = []
+  const uncompared: Uncompared = {}
+  for (const [state, kind] of DEPLOYMENT_NEEDS) {
+    const count = state === 'ready' ? held : counts[state]
+    if (count === 0) continue
+    const page = { limit: Math.min(count, DEPLOYMENTS_MAX) }
+    const { items } = await reads.deployments(page, {
+      state: state === 'ready' ? [state, 'committed'] : [state],
+      sort: 'trouble',
+    })
+    cases.push(...items.map(one => deploymentCase(kind, one)))
+    uncompared[kind] = count - page.limit
+  }
+  return { cases, uncompared }
+}
+
+function deploymentCase(kind: NeedKind, { path, waitsFor, held, actions, job }: DeploymentView): Case {
+  const reason = waitsFor === undefined ? (held ?? '') : `waiting for ${waitsFor}`
+  const verbs = (['abort', 'retry', 'promote'] as const).filter(verb => actions.includes(verb))
+  return { kind, cause: job === '' ? path : job, view: { name: path, reason, verbs, job } }
+}
+
+/** One that only waits at the gates of deployments, with nothing left for its owner to decide, is told by those. */
+function upgradeCases({ offer, state, needsPerson, actions, reason }: UpgradeView): Case[] {
+  const isForOwner = state === 'pending' || actions.includes('promote') || actions.includes('resume')
+  return needsPerson && isForOwner
+    ? [{ kind: 'upgrade-waits', cause: offer, view: { name: offer, reason } }]
+    : []
+}
+
+function requestCases({ id, state, title, base, author, changedAt, unless }: RequestView): Case[] {
+  const step = state === 'approved' ? 'publish' : 'approve'
+  if (unless?.[step] !== undefined) return []
+  const reason = title === '' ? Object.keys(base).join(', ') : title
+  const kind = step === 'publish' ? 'request-to-publish' : 'request-to-review'
+  return [{ kind, cause: id, view: { name: id, reason, by: author, at: changedAt } }]
+}
+
+function sourceCases({ name, status: { failure, problems, kept } }: SourceView): Case[] {
+  const [first, ...others] = [
+    ...(failure === undefined ? [] : [failure]),
+    ...problems.map(({ file, line, message }) => `${file}:${line}: ${message}`),
+    ...kept.map(({ address, reason }) => `${address} was not pruned: ${reason}`),
+  ]
+  if (first === undefined) return []
+  const reason = others.length === 0 ? first : `${first}; and ${others.length} more`
+  return [{ kind: 'source-behind', cause: name, view: { name, reason } }]
+}
+
+function frozenCase(groups: readonly GroupView[]): Case {
+  const held = groups.filter(({ frozen }) => frozen !== undefined).map(({ name }) => name)
+  const more = held.length > CASES_MAX ? ` and ${held.length - CASES_MAX} more` : ''
+  const which = held.length === 0 ? '' : `. Blocked groups: ${held.slice(0, CASES_MAX).join(', ')}${more}`
+  const reason = `rollouts are paused until the cluster is thawed${which}`
+  return { kind: 'frozen', cause: '', view: { name: 'cluster', reason } }
+}
+
+/** Alerts but those that say again, some seconds later, what the state of a group, deployment or source says. */
+function alertCases(
+  alerts: readonly AlertView[],
+  own: readonly Case[],
+  groups: readonly GroupView[],
+): Case[] {
+  const told = new Set([
+    ...own.map(({ kind, view }) => (kind === 'source-behind' ? `source/${view.name}` : view.name)),
+    ...groups.filter(({ state }) => state !== 'steady').map(({ name }) => name),
+  ])
+  const isTold = ({ kind, subject, evidence: { group } }: AlertView): boolean => {
+    if (kind === 'failed-rollout') return typeof group === 'string' && told.has(group)
+    return (
+      kind === 'waiting-rollout' ||
+      kind === 'degraded-group' ||
+      kind === 'drifted-deployment' ||
+      kind === 'conflicting-deployment' ||
+      (kind === 'source-behind' && told.has(subject))
+    )
+  }
+  return alerts
+    .filter(alert => !isTold(alert))
+    .map(({ kind, severity, subject, summary, raisedAt }) => ({
+      kind: severity === 'critical' ? 'critical-alert' : 'alert',
+      cause: kind,
+      view: { name: subject, reason: summary, at: raisedAt },
+    }))
+}

@@ -1,0 +1,37 @@
+import type { OverviewView } from '../../../core/contract/overview-views.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { ALL, groupCase } from './group-cases.ts'
+
+/** Rollouts, and deployments, that are told one by one. */
+const MOVING_MAX = 6
+const AWAY_MAX = 5
+
+/** What moves by itself, and the numbers of the rest. A group that needs somebody is neither moving nor steady. */
+export async function overviewOf(reads: StateReads): Promise<OverviewView> {
+  const all = reads.groups(ALL).items
+  const groups = all.filter(group => groupCase(reads, group) === undefined)
+  const moving = groups.filter(({ state }) => state !== 'steady')
+  const nodes = reads.nodeBriefs()
+  const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
+  for (const { liveness } of nodes) counts[liveness]++
+  const away = nodes
+    .filter(({ liveness }) => liveness === 'offline' || liveness === 'suspect')
+    .sort((one, other) => other.sinceMs - one.sinceMs)
+    .slice(0, AWAY_MAX)
+    .map(({ name, liveness, sinceMs }) => ({ name, liveness, since: isoTime(sinceMs) }))
+  const { next: _, ...deployments } = await reads.deployments(
+    { limit: MOVING_MAX },
+    { state: ['changing', 'deleting'] },
+  )
+  return {
+    groups: {
+      all: all.length,
+      steady: groups.length - moving.length,
+      moving: moving.length,
+      items: moving.slice(0, MOVING_MAX),
+    },
+    deployments,
+    nodes: { counts, away },
+  }
+}

@@ -1,0 +1,16 @@
+import test from 'ava'
+import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import { RequestCounter } from './rate-limits.ts'
+
+test('each caller has a window of its own, which ends by the clock that nobody sets', t => {
+  const clock = new VirtualClock()
+  const counter = new RequestCounter(clock, 2, 60_000)
+  t.deepEqual(
+    ['a', 'a', 'a', 'b'].map(caller => counter.count(caller)),
+    [undefined, undefined, 60, undefined],
+  )
+  clock.advanceBy(59_500)
+  t.is(counter.count('a'), 1)
+  clock.advanceBy(500)
+  t.is(counter.count('a'), undefined)
+})

@@ -1,0 +1,215 @@
+// Views as a caller may see them. Free text (rejection reasons, crash output, check findings, `--message`) can quote
+// values, so it is visible only to readers of the group, node or path that it belongs to.
+
+import {
+  groupAddress,
+  jobAddress,
+  nodeAddress,
+  rolloutAddress,
+} from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CourseView, NodeWay } from '../../core/contract/course-views.ts'
+import type { ProcessView } from '../../core/contract/process-view.ts'
+import type { ResetView } from '../../core/contract/reads.ts'
+import type {
+  EventView,
+  GroupNodeView,
+  GroupView,
+  HistoryView,
+  JobView,
+  NodeView,
+  RevisionView,
+} from '../../core/contract/views.ts'
+import type { Reader } from '../../core/governance/vocabulary.ts'
+import { seqIn } from './cursor.ts'
+
+/** Replaces free text that the caller may not read. */
+export const WITHHELD = 'details are visible only to readers of the group'
+
+/** The view with each of these text fields replaced, where it is set. */
+function withheld<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {
+  const present = fields.filter(field => view[field] !== undefined)
+  return { ...view, ...Object.fromEntries(present.map(field => [field, WITHHELD])) }
+}
+
+/** The paths that a group layers stay visible. Their versions and digests do not. */
+export function redactGroup(reader: Reader, group: GroupView): GroupView {
+  if (reader.seesAll) return group
+  const { name, committed, candidate, previous, held, wentBack, rollout } = group
+  const visible = {
+    ...group,
+    committed: committed && redactRevision(reader, name, committed),
+    ...(candidate && { candidate: redactRevision(reader, name, candidate) }),
+    ...(previous && { previous: redactRevision(reader, name, previous) }),
+    held: held.filter(({ path }) => reader.may('viewer', path)),
+  }
+  const isReader = reader.reads(rolloutAddress(name, wentBack?.revision ?? 0))
+  return {
+    ...(reader.reads(groupAddress(name)) ? visible : withheld(visible, 'reason')),
+    ...(wentBack && !isReader && { wentBack: withheld(wentBack, 'reason') }),
+    ...(rollout &&
+      !reader.reads(groupAddress(name)) && { rollout: withheld(rollout, 'reason', 'waitsFor', 'unproved') }),
+  }
+}
+
+export function redactRevision(reader: Reader, group: string, revision: RevisionView): RevisionView {
+  const pins = Object.entries(revision.pins).filter(([path]) => reader.may('viewer', path))
+  const visible = { ...revision, pins: Object.fromEntries(pins) }
+  return reader.reads(rolloutAddress(group, revision.revision)) ? visible : withheld(visible, 'reason')
+}
+
+export function redactGroupNode(reader: Reader, group: string, node: GroupNodeView): GroupNodeView {
+  if (reader.reads(groupAddress(group))) return node
+  const { progress, fallback, processes } = node
+  return {
+    ...node,
+    ...(progress && { progress: withheld(progress, 'reason') }),
+    ...(fallback && { fallback: withheld(fallback, 'reason') }),
+    processes: processes.map(withoutOutput),
+  }
+}
+
+export function redactNode(reader: Reader, node: NodeView): NodeView {
+  if (reader.seesAll) return node
+  const isListed = ({ group }: { readonly group: string }): boolean => reader.sees(groupAddress(group))
+  return {
+    ...node,
+    groups: node.groups.filter(isListed),
+    processes: node.processes
+      .filter(isListed)
+      .map(one => (reader.reads(groupAddress(one.group)) ? one : withoutOutput(one))),
+  }
+}
+
+function withoutOutput<Process extends ProcessView>(process: Process): Process {
+  return withheld(process, 'said')
+}
+
+export function redactJob(current: Reader, job: JobView): JobView {
+  if (current.seesAll) return job
+  const reader = current.asOf(jobAddress(job.id))
+  const { message, blockedBy, deployments, plan, ...rest } = job
+  const isReader = reader.reads(jobAddress(job.id))
+  const visibleOrders = deployments?.filter(({ path }) => reader.may('viewer', path))
+  const isBlockerListed = blockedBy === undefined || reader.sees(groupAddress(blockedBy.group))
+  const outcome = redactOutcome(reader, job, isReader && isBlockerListed)
+  const steps = plan.steps
+    .filter(({ target }) => !reader.isKept(target))
+    .map(({ error, ...step }) => {
+      const isOpen = isReader && reader.reads(step.target)
+      return error === undefined ? step : { ...step, error: isOpen ? error : withheld(error, 'message') }
+    })
+  return {
+    ...rest,
+    ...outcome,
+    plan: { ...plan, steps },
+    ...(visibleOrders && { deployments: visibleOrders }),
+    ...(blockedBy && isBlockerListed && { blockedBy }),
+    ...(message !== undefined && isReader && { message }),
+  }
+}
+
+/** The reason of a job quotes all of its groups, so it needs read access to each of them. */
+function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, readsJob: boolean) {
+  const isOpen = ({ group, undone, revision }: JobView['groups'][number]): boolean =>
+    reader.reads(rolloutAddress(group, undone ?? revision ?? 0))
+  const groups = job.groups
+    .filter(({ group }) => reader.sees(groupAddress(group)))
+    .map(one => (readsJob && isOpen(one) ? one : withheld(one, 'reason')))
+  if (job.reason === undefined) return { groups }
+  return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
+}
+
+export function redactVersion(current: Reader, version: HistoryView): HistoryView {
+  const reader = current.asOf(jobAddress(version.job))
+  const { message, outcome, ...rest } = version
+  const isReader = reader.reads(jobAddress(version.job))
+  return {
+    ...rest,
+    ...(outcome && { outcome: { ...outcome, ...redactOutcome(reader, outcome, isReader) } }),
+    ...(message !== undefined && isReader && { message }),
+  }
+}
+
+export function redactCourse(reader: Reader, course: CourseView): CourseView {
+  if (reader.reads(rolloutAddress(course.group, course.revision))) return course
+  const redactWay = (way: NodeWay): NodeWay => ({
+    ...way,
+    steps: way.steps.map(one => withheld(one, 'reason')),
+  })
+  return {
+    ...course,
+    waves: course.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactWay) })),
+    checks: course.checks.map(check => ({ ...check, findings: [] })),
+    decisions: course.decisions.map(({ detail: _detail, ...decision }) => decision),
+    ...(course.way && { way: redactWay(course.way) }),
+  }
+}
+
+/** Fields of events whose strings are names or states. Any other string counts as free text. */
+const STRUCTURAL_FIELDS: ReadonlySet<string> = new Set([
+  'group',
+  'groups',
+  'node',
+  'job',
+  'policy',
+  'name',
+  'key',
+  'person',
+  'id',
+  'sets',
+  'subject',
+  'by',
+  'kind',
+  'state',
+  'outcome',
+  'liveness',
+  'phase',
+  'digest',
+  'stateHash',
+])
+
+/** An event as the reader may see it, or undefined when all of it is hidden. */
+export function redactEvent(reader: Reader, event: EventView | ResetView): EventView | ResetView | undefined {
+  if ('reset' in event)
+    return {
+      ...event,
+      groups: event.groups
+        .filter(one => reader.sees(groupAddress(one.name)))
+        .map(one => redactGroup(reader, one)),
+      nodes: event.nodes
+        .filter(one => reader.sees(nodeAddress(one.name)))
+        .map(one => redactNode(reader, one)),
+    }
+  // An alert can clear after its subject's name was reused. It still quotes the subject that it was raised for.
+  const seq = event.type === 'alert.cleared' ? Number(event.data['raisedSeq'] ?? 0) : seqIn(event.id)
+  return redactRecorded(reader.seesAll ? reader : reader.asOf(seq), event)
+}
+
+function redactRecorded(reader: Reader, event: EventView): EventView | undefined {
+  const { address, data } = event
+  if (!reader.sees(address) || reader.isKept(data)) return undefined
+  if (reader.seesAll) return event
+  const { group, groups } = data
+  const listed = Array.isArray(groups) ? (groups as readonly CborValue[]) : []
+  const named = [...(group === undefined ? [] : [group]), ...listed].map(groupAddressIn)
+  if (reader.reads(address) && named.every(one => reader.reads(one))) return event
+  if (group !== undefined && !reader.sees(groupAddressIn(group))) return undefined
+  const visible = {
+    ...data,
+    ...(groups && { groups: listed.filter(one => reader.sees(groupAddressIn(one))) }),
+  }
+  return { ...event, data: structuralPart(visible, '') as EventView['data'] }
+}
+
+/** Events name a group with a string, or with an outcome that has a `group` field. */
+function groupAddressIn(value: CborValue): string {
+  return groupAddress(typeof value === 'string' ? value : (value as { readonly group: string }).group)
+}
+
+function structuralPart(value: CborValue, field: string): CborValue {
+  if (typeof value === 'string') return value === '' || STRUCTURAL_FIELDS.has(field) ? value : WITHHELD
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map((one: CborValue) => structuralPart(one, field))
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, structuralPart(one, name)]))
+}

@@ -1,0 +1,192 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FleetOrder, HealthRange } from '../../../core/contract/analytics-views.ts'
+import type { ApiContext } from '../api-context.ts'
+import { demandListed, listed } from '../guard-reads.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageOf } from '../schemas/components.ts'
+import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { array, boolean, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+
+const tag = 'analytics'
+
+const time: Schema = {
+  type: 'string',
+  format: 'date-time',
+  description: 'ISO 8601 (default range: the latest 60 time buckets)',
+}
+
+interface HealthQuery {
+  readonly from?: string
+  readonly to?: string
+  readonly resolution?: HealthRange['resolution']
+}
+
+interface AlertQuery extends PageQuery {
+  readonly state?: string
+  readonly kind?: string
+}
+
+export function analyticsRoutes(app: FastifyInstance, context: ApiContext): void {
+  healthRoutes(app, context)
+  shareRoutes(app, context)
+  alertRoutes(app, context)
+  testRoute(app, context)
+}
+
+function listedNodes(control: ApiContext['control'], request: FastifyRequest) {
+  return listed(readerOf({ control }, request), 'node')
+}
+
+function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  const resolution = { ...oneOf('10s', '1m', '1h'), default: '10s' }
+  app.get<{ Params: { readonly name: string }; Querystring: HealthQuery }>(
+    '/api/v1/nodes/:name/health',
+    {
+      config: { answeredBy: 'leader' },
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Get the current and past health of a node',
+        params: nameParam,
+        query: query({ from: time, to: time, resolution }),
+        answers: { 200: ref('NodeHealth') },
+      }),
+    },
+    async request => {
+      const { from, to, resolution: wanted = '10s' } = request.query
+      return control.nodeHealth(demandListed(readerOf({ control }, request), 'node', request.params.name), {
+        resolution: wanted,
+        ...(from === undefined ? {} : { fromMs: Date.parse(from) }),
+        ...(to === undefined ? {} : { toMs: Date.parse(to) }),
+      })
+    },
+  )
+
+  const sort = {
+    ...oneOf('name', 'round-trip', 'loss', 'lag', 'load', 'memory', 'heard'),
+    default: 'name',
+    description: 'sort by name, or least healthy first. The health order can change between pages',
+  }
+  app.get<{ Querystring: PageQuery & { readonly sort?: FleetOrder } }>(
+    '/api/v1/analytics/nodes',
+    {
+      config: { answeredBy: 'leader' },
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'List the current health of all nodes',
+        query: pageQuery({ sort }),
+        answers: { 200: pageOf('Vitals') },
+      }),
+    },
+    async request => {
+      const { sort: order = 'name', ...page } = request.query
+      const list = `analytics/nodes/${order}`
+      return sealPage(
+        list,
+        control.fleetHealth(pageRequest(list, page), order, listedNodes(control, request)),
+      )
+    },
+  )
+}
+
+function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/analytics/versions',
+    {
+      config: { answeredBy: 'leader' },
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Count nodes by agent version',
+        query: pageQuery(),
+        answers: { 200: pageOf('VersionShare') },
+      }),
+    },
+    async request =>
+      sealPage(
+        'versions',
+        control.versions(pageRequest('versions', request.query), listedNodes(control, request)),
+      ),
+  )
+
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/analytics/platforms',
+    {
+      config: { answeredBy: 'leader' },
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Count nodes by environment: cloud or on-premises',
+        query: pageQuery(),
+        answers: { 200: pageOf('PlatformShare') },
+      }),
+    },
+    async request =>
+      sealPage(
+        'platforms',
+        control.platforms(pageRequest('platforms', request.query), listedNodes(control, request)),
+      ),
+  )
+}
+
+function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  const filters = { state: oneOf('raised', 'cleared'), kind: text('an alert kind, such as flapping') }
+  const lists = [
+    ['/api/v1/alerts', 'alerts', 'List alerts, newest first', {}],
+    [
+      '/api/v1/analytics/anomalies',
+      'anomalies',
+      'List detected anomalies, newest first',
+      { answeredBy: 'leader' },
+    ],
+  ] as const
+  for (const [path, list, summary, config] of lists)
+    app.get<{ Querystring: AlertQuery }>(
+      path,
+      {
+        config,
+        schema: routeSchema({
+          access: 'filtered',
+          tag,
+          summary,
+          query: pageQuery(filters),
+          answers: { 200: pageOf('Alert') },
+        }),
+      },
+      async request => {
+        const { state, kind: given, ...page } = request.query
+        const kind = given === 'drift-check-failing' ? 'unlooked-deployments' : given
+        const reader = readerOf({ control }, request)
+        const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
+        return sealPage(
+          list,
+          control.alerts(pageRequest(list, page), filter, address => reader.sees(address)),
+        )
+      },
+    )
+}
+
+function testRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const answer = object({
+    receiver: text("the receiver's name, or the ID and host of a webhook"),
+    type: oneOf('slack', 'teams', 'pagerduty', 'mail', 'webhook'),
+    taken: boolean,
+    answer: text("the receiver's response, or the reason for the failure"),
+  })
+  app.post(
+    '/api/v1/alerts/test',
+    {
+      config: { happensAgain: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Send a test notification to each alert receiver and return the results',
+        answers: { 200: object({ items: array(answer) }) },
+      }),
+    },
+    async request => ({ items: await control.testAlerts(callerOf(request)) }),
+  )
+}

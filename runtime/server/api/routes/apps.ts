@@ -1,0 +1,97 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { kept } from '../../../core/governance/reader.ts'
+import { APP_ACTIONS, type AppAction } from '../../../network/links/protocol.ts'
+import { closed, nullable, ref, text } from '../../../core/manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import { callerOf } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageOf } from '../schemas/components.ts'
+import { pageQuery, routeSchema } from '../schemas/route-schema.ts'
+
+interface ByName {
+  readonly Params: { readonly node: string; readonly name: string }
+}
+
+const tag = 'apps'
+const params = { node: text(), name: text() }
+
+const SUMMARIES: Readonly<Record<AppAction, string>> = {
+  rollback: 'Roll an application back to a healthy release and pin it',
+  unpin: 'Unpin an application so that it follows the repository again',
+  retry: 'Retry a release that did not become healthy',
+}
+
+/** Applications from Git, on the servers whose agents keep them. */
+export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
+  // The status of an application quotes its containers.
+  const readableNode = (request: FastifyRequest<ByName>): string => {
+    const { node } = request.params
+    if (!readerOf({ control }, request).reads(nodeAddress(node)))
+      throw kept(`the applications of node ${node}`)
+    return node
+  }
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/apps',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'List the Git-deployed applications on all servers',
+        query: pageQuery(),
+        answers: { 200: pageOf('App') },
+      }),
+    },
+    async request => {
+      const reader = readerOf({ control }, request)
+      return sealPage(
+        'apps',
+        control.apps(pageRequest('apps', request.query), node => reader.reads(nodeAddress(node))),
+      )
+    },
+  )
+
+  app.get<ByName>(
+    '/api/v1/apps/:node/:name',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Get an application on a server',
+        params,
+        answers: { 200: ref('App') },
+      }),
+    },
+    async request => control.app(readableNode(request), request.params.name),
+  )
+
+  for (const action of APP_ACTIONS)
+    app.post<ByName & { readonly Body: { readonly to?: string } | null }>(
+      `/api/v1/apps/:node/:name/${action}`,
+      {
+        schema: routeSchema({
+          access: 'filtered-command',
+          tag,
+          summary: SUMMARIES[action],
+          params,
+          ...(action === 'rollback'
+            ? {
+                body: nullable(
+                  closed({}, { to: text('the commit to roll back to (default: the previous release)') }),
+                ),
+              }
+            : {}),
+          answers: { 202: ref('App') },
+        }),
+      },
+      async (request, reply) => {
+        const [node, name] = [readableNode(request), request.params.name]
+        const to = request.body?.to
+        const asked = { node, app: name, action, ...(to === undefined ? {} : { to }) }
+        return reply.status(202).send(await control.steerApp(asked, callerOf(request)))
+      },
+    )
+}

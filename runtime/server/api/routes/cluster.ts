@@ -1,0 +1,169 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { demandClusterWide } from '../guard-reads.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import { callerOf } from '../authenticate.ts'
+import { routeSchema } from '../schemas/route-schema.ts'
+import { array, boolean, closed, integer, object, ref, text } from '../../../core/manifest/json-schema.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
+import type { CentralView } from '../../../core/contract/fleet-views.ts'
+
+const tag = 'cluster'
+const answers = { 200: object({ frozen: boolean }) }
+
+/** The cluster-wide freeze: no new stage anywhere; rollback stays allowed. */
+export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  app.get(
+    '/api/v1/freeze',
+    {
+      schema: routeSchema({
+        access: 'authenticated',
+        tag,
+        summary: 'Get the freeze status of the cluster',
+        answers,
+      }),
+    },
+    async () => ({ frozen: control.frozen() }),
+  )
+
+  app.post(
+    '/api/v1/freeze',
+    {
+      config: { hasNoRateLimit: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Freeze the cluster: pause all new rollouts',
+        answers,
+      }),
+    },
+    async request => {
+      await control.freeze(callerOf(request))
+      return { frozen: control.frozen() }
+    },
+  )
+
+  app.post(
+    '/api/v1/thaw',
+    {
+      config: { hasNoRateLimit: true },
+      schema: routeSchema({ access: 'command', tag, summary: 'Thaw the cluster', answers }),
+    },
+    async request => {
+      await control.thaw(callerOf(request))
+      return { frozen: control.frozen() }
+    },
+  )
+}
+
+/** Which central leads, which follow, and how far behind; and the way to another leader. */
+export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
+  const list = centralsOf(context)
+  const schema = routeSchema({
+    access: 'authenticated',
+    tag: 'cluster',
+    summary: 'List the centrals with their roles and replication lag',
+    answers: { 200: object({ items: array(ref('Central')) }) },
+  })
+  app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
+  handOverRoute(app, context)
+  announceRoute(app, context)
+}
+
+/** Half of what an agent is told: the other half is for the centrals that there are. */
+const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
+
+function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const address = { ...text('a link address, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
+  const schema = routeSchema({
+    access: 'command',
+    tag: 'cluster',
+    summary: "Announce central's future addresses to agents. An empty list withdraws the announcement",
+    body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
+    answers: {
+      200: object({
+        addresses: array(text()),
+        linked: {
+          ...integer,
+          description: 'the number of connected nodes, which receive the announcement within seconds',
+        },
+        unlinked: array(text('a disconnected node, which receives the announcement when it reconnects')),
+      }),
+    },
+  })
+  app.post<{ Body: { readonly addresses: readonly string[] } }>(
+    '/api/v1/centrals/announce',
+    { schema },
+    request => control.announce(request.body.addresses, callerOf(request)),
+  )
+}
+
+function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
+  const schema = routeSchema({
+    access: 'command',
+    tag: 'cluster',
+    summary: 'Hand leadership over to another central, and wait until it is the leader',
+    body: closed({}, { to: text('the name of the new leader (default: any other central)') }),
+    answers: { 200: object({ from: text('the previous leader'), leader: text(), epoch: integer }) },
+  })
+  app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
+    if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
+    throw new KonorError(
+      'KONOR_ENGINE_NO_SUCCESSOR',
+      'this is the only central: a handover requires a journal on NATS (konor up --journal)',
+    )
+  })
+}
+
+/** The centrals that there are. One that is alone has led since it started. */
+export function centralsOf({ centrals, control, clock }: ApiContext) {
+  const since = new Date(clock.wallMs()).toISOString()
+  return ({ protocol, host }: FastifyRequest): readonly CentralView[] => {
+    const { epoch, role } = control.health()
+    const alone = {
+      name: host,
+      role: 'leading',
+      epoch,
+      url: `${protocol}://${host}`,
+      behind: 0,
+      since,
+    } as const
+    return (centrals?.list() ?? [alone]).map(one => ({ ...one, role: role ?? one.role }))
+  }
+}
+
+/** Gossip as central takes part in it, and the rotation of its key. */
+export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
+  app.get(
+    '/api/v1/gossip',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag: 'gossip',
+        summary: 'Get the gossip members and the key rotation status',
+        answers: { 200: ref('Gossip') },
+      }),
+    },
+    async request => {
+      demandClusterWide(readerOf({ control }, request), 'the gossip members')
+      return control.gossip()
+    },
+  )
+
+  app.post(
+    '/api/v1/gossip/rotation',
+    {
+      config: { happensAgain: true },
+      schema: routeSchema({
+        access: 'command',
+        tag: 'gossip',
+        summary: 'Rotate the gossip key without disconnecting members',
+        answers: { 202: ref('Gossip') },
+      }),
+    },
+    async (request, reply) => reply.status(202).send(await control.rotateGossipKey(callerOf(request))),
+  )
+}

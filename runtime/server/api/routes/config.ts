@@ -1,0 +1,330 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { EntryChange } from '../../../core/contract/writes.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import { callerOf } from '../authenticate.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
+import { demandedVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
+import { atQuery, readsAt } from '../consistency.ts'
+import { pageOf, sealing, startVersion } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  closed,
+  integer,
+  mapOf,
+  ref,
+  text,
+} from '../../../core/manifest/json-schema.ts'
+import type { Page, PathView } from '../../../core/contract/views.ts'
+
+interface OfPath {
+  readonly Params: { readonly path: string }
+}
+interface OfKey {
+  readonly Params: { readonly path: string; readonly key: string }
+}
+interface VersionQuery {
+  readonly version?: number
+}
+interface RevealQuery {
+  readonly reveal?: boolean
+}
+interface ListQuery extends VersionQuery, RevealQuery, PageQuery {
+  readonly recursive?: boolean
+}
+
+const tag = 'config'
+const pathParams = { path: text('the ConfigSet path. Slashes do not need to be encoded') }
+const keyParams = { ...pathParams, key: text() }
+interface FromQuery {
+  readonly from?: number
+  readonly supersede?: boolean
+}
+
+const fromQuery = {
+  supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
+  from: startVersion,
+}
+const revealQuery = {
+  reveal: {
+    ...boolean,
+    description: 'decrypt sealed values. Requires the publisher role and is recorded in the audit log',
+  },
+}
+const versionQuery = { version: { ...integer, description: 'an earlier version of the ConfigSet' } }
+
+export function configRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { holdsValues: true })
+  readPaths(app, context)
+  readKeys(app, context)
+  writeKeys(app, context)
+}
+
+function readPaths(app: FastifyInstance, context: ApiContext): void {
+  const listSets = (reads: StateReads, prefix: string, page: PageQuery) =>
+    sealPage('config', reads.paths(prefix, pageRequest('config', page)))
+
+  const rootSchema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List ConfigSets',
+    query: pageQuery(atQuery),
+    answers: { 200: pageOf('ConfigSet') },
+  })
+  for (const url of ['/api/v1/config', '/api/v1/config/'])
+    app.get<{ Querystring: PageQuery }>(url, { schema: rootSchema }, async (request, reply) =>
+      listSets(await readsAt(context, request, reply), '/', request.query),
+    )
+
+  const pathSchema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary:
+      'Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path',
+    query: pageQuery({ ...versionQuery, ...atQuery, ...revealQuery, recursive: boolean }),
+    params: pathParams,
+    answers: { 200: { anyOf: [ref('Path'), pageOf('ConfigSet')] }, 304: null },
+    produces: [JSON_TYPE, YAML_TYPE],
+  })
+  app.get<OfPath & { Querystring: ListQuery }>(
+    '/api/v1/config/:path/',
+    { config: { isVersioned: true }, schema: pathSchema },
+    async (request, reply) => {
+      const path = assertConfigPath(request.params.path)
+      const reads = await readsAt(context, request, reply)
+      if (request.query.recursive === true) return listSets(reads, path, request.query)
+      const { view, page } = await pageOfEntries(reads, path, request.query)
+      const { entries: _entries, ...head } = view
+      if (request.query.reveal === true) {
+        const shown = Object.fromEntries(page.items.map(({ key, value }) => [key, value]))
+        const plain = await context.control.reveal(path, shown, callerOf(request))
+        const items = page.items.map(({ key }) => ({ key, value: plain[key] ?? null }))
+        const revealed = { ...head, ...page, items }
+        return sendConfiguration(request, reply, revealed, undefined, true)
+      }
+      return sendConfiguration(request, reply, { ...head, ...page })
+    },
+  )
+}
+
+function readKeys(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'Get one key from the head version, or from `version`',
+    query: query({ ...versionQuery, ...atQuery, ...revealQuery }),
+    params: keyParams,
+    answers: { 200: ref('Key'), 304: null },
+    produces: [JSON_TYPE, YAML_TYPE, RAW_TYPE],
+  })
+  app.get<OfKey & { Querystring: VersionQuery & RevealQuery }>(
+    '/api/v1/config/:path/:key',
+    { config: { isVersioned: true }, schema },
+    async (request, reply) => {
+      const { path, key } = request.params
+      const reads = await readsAt(context, request, reply)
+      const view = await reads.key(assertConfigPath(path), key, request.query.version)
+      if (request.query.reveal === true) {
+        const plain = await context.control.reveal(view.path, { [key]: view.value }, callerOf(request))
+        const value = plain[key] ?? null
+        const revealed = { ...view, value }
+        return sendConfiguration(request, reply, revealed, value, true)
+      }
+      return sendConfiguration(request, reply, view, view.value)
+    },
+  )
+}
+
+function writeKeys(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const change = async (
+    request: FastifyRequest<OfKey & { Querystring: FromQuery }>,
+    reply: FastifyReply,
+    entries: Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>,
+  ): Promise<FastifyReply> => {
+    const path = assertConfigPath(request.params.path)
+    const version = demandedVersion(request.headers)
+    const ifMatch = version === undefined ? {} : { ifMatch: { version, key: request.params.key } }
+    return answerJob(
+      context,
+      request,
+      reply,
+      await control.changeEntries({ path, ...entries, ...ifMatch, ...request.query }, callerOf(request)),
+    )
+  }
+
+  changeRoute(app, context)
+
+  const seal = {
+    ...boolean,
+    description: 'whether to seal the value (default: unchanged, or as the schema requires)',
+  }
+  const body = closed({ value: anyValue }, { seal })
+  app.put<OfKey & { Querystring: FromQuery; Body: KeyBody }>(
+    '/api/v1/config/:path/:key',
+    {
+      config: { isVersioned: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Set one key',
+        query: query(fromQuery),
+        params: keyParams,
+        body,
+        answers: jobAnswers,
+      }),
+    },
+    async (request, reply) => change(request, reply, editOf(request.params.key, request.body)),
+  )
+
+  app.delete<OfKey & { Querystring: FromQuery }>(
+    '/api/v1/config/:path/:key',
+    {
+      config: { isVersioned: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Remove one key',
+        query: query(fromQuery),
+        params: keyParams,
+        answers: jobAnswers,
+      }),
+    },
+    async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
+  )
+
+  removePathRoute(app, context)
+}
+
+function removePathRoute(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  app.delete<OfPath & { Querystring: { readonly force?: boolean } }>(
+    '/api/v1/config/:path/',
+    {
+      config: { isVersioned: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Delete a ConfigSet that no group uses',
+        query: query(forceQuery),
+        params: pathParams,
+        answers: jobAnswers,
+      }),
+    },
+    async (request, reply) => {
+      const path = assertConfigPath(request.params.path)
+      const version = demandedVersion(request.headers)
+      const { force = false } = request.query
+      const job = await control.remove('configset', path, version, callerOf(request), { force })
+      return answerJob(context, request, reply, job)
+    },
+  )
+}
+
+interface KeyBody {
+  readonly value: CborValue
+  readonly seal?: boolean
+}
+
+function editOf(
+  key: string,
+  { value, seal }: KeyBody,
+): Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'> {
+  const sealed = seal === undefined ? {} : { [seal ? 'seal' : 'unseal']: [key] }
+  return { set: { [key]: value }, remove: [], ...sealed }
+}
+
+type ChangeBody = Partial<Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>>
+
+/** Several keys of one path in one job. */
+function changeRoute(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version',
+    query: query(fromQuery),
+    params: pathParams,
+    body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
+    answers: jobAnswers,
+  })
+  app.patch<OfPath & { Querystring: FromQuery; Body: ChangeBody }>(
+    '/api/v1/config/:path/',
+    { config: { isVersioned: true }, schema, bodyLimit: MANIFEST_BYTES_MAX },
+    async (request, reply) => {
+      const path = assertConfigPath(request.params.path)
+      const version = demandedVersion(request.headers)
+      const { set = {}, remove = [], ...sealed } = request.body
+      const ifMatch = version === undefined ? {} : { ifMatch: { version } }
+      const change = { path, set, remove, ...sealed, ...ifMatch, ...request.query }
+      return answerJob(
+        context,
+        request,
+        reply,
+        await context.control.changeEntries(change, callerOf(request)),
+      )
+    },
+  )
+}
+
+export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag: 'config',
+    summary: 'List the versions of a ConfigSet, newest first',
+    query: pageQuery({
+      ...atQuery,
+      changes: { ...boolean, description: 'include the changed keys and the job outcome of each version' },
+      key: text('return only the versions that changed this key, each with its change'),
+    }),
+    params: { path: text('the ConfigSet path. Slashes do not need to be encoded') },
+    answers: { 200: pageOf('History') },
+  })
+  app.get<{
+    Params: { readonly path: string }
+    Querystring: PageQuery & { readonly changes?: boolean; readonly key?: string }
+  }>('/api/v1/history/:path', { schema }, async (request, reply) => {
+    const { params, query } = request
+    const path = assertConfigPath(params.path)
+    const list = `history${path}`
+    const page = pageRequest(list, query)
+    const reads = await readsAt(context, request, reply)
+    const isTold = query.changes === true || query.key !== undefined
+    return sealPage(list, isTold ? await reads.changes(path, page, query.key) : reads.history(path, page))
+  })
+}
+
+export interface Entry {
+  readonly key: string
+  readonly value: CborValue
+}
+
+/**
+ * One page of a path's keys, in order. The cursor holds the version, so that all pages come from one immutable
+ * version, whatever is declared in between.
+ */
+async function pageOfEntries(
+  reads: Pick<StateReads, 'path'>,
+  path: string,
+  query: PageQuery & { readonly version?: number },
+): Promise<{ readonly view: PathView; readonly page: Page<Entry> }> {
+  const list = `config${path}/`
+  const { limit, cursor } = pageRequest(list, query)
+  const [, versionText, after] = /^(\d+):(.*)$/s.exec(cursor ?? '') ?? []
+  const version = versionText === undefined ? query.version : Number(versionText)
+  const view = await reads.path(path, version)
+  const keys = Object.keys(view.entries).sort()
+  const start = after === undefined ? 0 : keys.findIndex(key => key > after)
+  const taken = start < 0 ? [] : keys.slice(start, start + limit)
+  const last = taken.at(-1)
+  const isEnd = last === undefined || last === keys.at(-1)
+  const items = taken.map(key => ({ key, value: view.entries[key] ?? null }))
+  return { view, page: { items, next: isEnd ? null : sealCursor(list, `${view.version}:${last}`) } }
+}

@@ -1,0 +1,251 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import {
+  array,
+  boolean,
+  closed,
+  integer,
+  nullable,
+  object,
+  type Schema,
+  text,
+  time,
+} from '../../../core/manifest/json-schema.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema } from '../../../core/manifest/schemas.ts'
+import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { listed } from '../guard-reads.ts'
+import { callerOf } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageOf } from '../schemas/components.ts'
+import { nameParam, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { parseDuration } from '../../../../actors/vocabulary/duration.ts'
+import { timeout } from '../../../../policies/kit/option-schemas.ts'
+
+interface KeyBody {
+  readonly name: string
+  readonly readOnly?: boolean
+  readonly teams?: readonly string[]
+  readonly person?: string
+  readonly expires?: string
+}
+
+const tag = 'keys'
+const person = text('the user who owns the key. All keys and tokens of a user count as the same identity')
+
+const made = object(
+  { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
+  { person, expiresAt: time },
+)
+
+/** API keys of people and services. */
+export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const schema = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Create an API key. The secret is returned only once',
+    body: closed(
+      { name: text() },
+      { readOnly: boolean, teams: array(text()), person, expires: expiresSchema },
+    ),
+    answers: { 201: made },
+  })
+  app.post<{ Body: KeyBody }>('/api/v1/keys', { schema }, async (request, reply) => {
+    const { expires, ...wanted } = request.body
+    const expiry = expires === undefined ? {} : { expiresInMs: expiryMs(expires) }
+    const created = await control.createApiKey({ ...wanted, ...expiry }, callerOf(request))
+    return reply.status(201).header('Location', `/api/v1/keys/${created.id}`).send(created)
+  })
+
+  const rotation = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Rotate the root key. Call this with the current root key. The response contains the new one',
+    answers: { 201: made },
+  })
+  app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
+    reply.status(201).send(await control.rotateFirstKey(callerOf(request))),
+  )
+
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/keys',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'List API keys, without their secrets',
+        query: pageQuery(),
+        answers: { 200: pageOf('ApiKey') },
+      }),
+    },
+    async request =>
+      sealPage(
+        'keys',
+        control.apiKeys(pageRequest('keys', request.query), listed(readerOf(context, request), 'key')),
+      ),
+  )
+
+  app.delete<{ Params: { readonly id: string } }>(
+    '/api/v1/keys/:id',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: "Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys",
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.revokeApiKey(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+
+  allowRoute(app, context)
+}
+
+function allowRoute(app: FastifyInstance, { control }: ApiContext): void {
+  app.post<{ Params: { readonly id: string } }>(
+    '/api/v1/keys/:id/allow',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Restore access for `person/NAME`. The user must sign in again',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.allowPerson(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+}
+
+interface TokenBody {
+  readonly group?: string
+  readonly labels?: Readonly<Record<string, string>>
+  readonly namespace?: string
+  readonly uses?: number
+  readonly ephemeral?: boolean
+  readonly expires?: string
+}
+
+function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
+  const fields = {
+    labels: {
+      ...nodeLabelsSchema,
+      description:
+        'token labels for each node that joins with this token. Group selectors match these labels',
+    },
+    namespace: { ...pathSchema, description: 'the Namespace that owns the nodes (default: none)' },
+    uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
+    ephemeral: {
+      type: 'boolean',
+      description:
+        'creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes',
+    },
+    expires: expiresSchema,
+  } as const
+  const answers = {
+    201: object(
+      { id: text(), token: text(), uses: integer, expiresAt: time },
+      { address: text('the address of central that is embedded in the token') },
+    ),
+  }
+  const create = async (body: TokenBody, request: FastifyRequest, reply: FastifyReply) => {
+    const { group, labels, namespace, uses, expires, ephemeral } = body
+    if (labels === undefined && namespace !== undefined) throw invalid('/namespace', 'requires labels')
+    const wanted = {
+      ...(labels && { binds: { labels, ...(namespace !== undefined && { namespace }) } }),
+      ...(uses === undefined ? {} : { uses }),
+      ...(ephemeral === undefined ? {} : { ephemeral }),
+      ...(expires === undefined ? {} : { expiresInMs: expiryMs(expires) }),
+    }
+    const created = await control.createToken(group, wanted, callerOf(request))
+    return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
+  }
+  const ofGroup = routeSchema({
+    access: 'command',
+    tag: 'tokens',
+    summary: 'Create a join token for a group. The secret is returned only once',
+    params: nameParam,
+    body: nullable(closed({}, fields)),
+    answers,
+  })
+  app.post<{ Params: { readonly name: string }; Body: TokenBody | null | undefined }>(
+    '/api/v1/groups/:name/tokens',
+    { schema: ofGroup },
+    (request, reply) => create({ ...request.body, group: request.params.name }, request, reply),
+  )
+  const schema = routeSchema({
+    access: 'command',
+    tag: 'tokens',
+    summary: 'Create a join token for labels, a group, or both. The secret is returned only once',
+    body: closed({}, { group: nameSchema, ...fields }),
+    answers,
+  })
+  app.post<{ Body: TokenBody }>('/api/v1/tokens', { schema }, (request, reply) =>
+    create(request.body, request, reply),
+  )
+}
+
+export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  tokenCreation(app, context)
+
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/tokens',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag: 'tokens',
+        summary: 'List join tokens',
+        query: pageQuery(),
+        answers: { 200: pageOf('Token') },
+      }),
+    },
+    async request =>
+      sealPage(
+        'tokens',
+        control.tokens(pageRequest('tokens', request.query), listed(readerOf(context, request), 'token')),
+      ),
+  )
+
+  app.delete<{ Params: { readonly id: string } }>(
+    '/api/v1/tokens/:id',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag: 'tokens',
+        summary: 'Revoke a join token',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.revokeToken(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+}
+
+/** `expires` in the body of what is good for a while. */
+const expiresSchema: Schema = { ...timeout, examples: ['30m', '24h', '7d'] }
+
+/** Milliseconds until it expires; `KONOR_API_INVALID_REQUEST` for none at all. */
+function expiryMs(text: string): number {
+  const expiresInMs = parseDuration(text)
+  if (expiresInMs !== undefined && expiresInMs > 0) return expiresInMs
+  const message = 'expected a positive duration of less than 100 years, such as 30m, 24h or 7d'
+  throw invalid('/expires', message)
+}
+
+function invalid(pointer: string, message: string): KonorError {
+  return new KonorError('KONOR_API_INVALID_REQUEST', `${pointer}: ${message}`, {
+    errors: [{ pointer, message }],
+  })
+}

@@ -1,0 +1,268 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../../actors/vocabulary/names.ts'
+import {
+  DEPLOYMENT_STATES,
+  type DeploymentFilter,
+  type JobLogView,
+} from '../../../core/contract/deployment-views.ts'
+import { boolean, closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf, clientOf, stillHolds } from '../authenticate.ts'
+import { atQuery, readsAt, untilGone } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { demandedVersion, JSON_TYPE, negotiate } from '../representations.ts'
+import { pageOf } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+/** How often a log that is followed is looked at; after so many looks a comment keeps proxies from closing it. */
+const FOLLOW_MS = 250
+const SILENT_LOOKS_MAX = 60
+
+const STEERING = [
+  ['promote', 'rollout/promote', 'Approve the pending plan. In the state `unknown`, create a new plan'],
+  ['abort', 'rollout/abort', 'Abort the current operation, and stop a running apply'],
+  ['retry', 'rollout/retry', 'Plan the deployment again and repair drift'],
+  ['undo', 'rollback', 'Roll back to the previous configuration. The usual plan approvals apply'],
+] as const
+
+interface ByPath {
+  readonly Params: { readonly path: string }
+}
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+const tag = 'deployments'
+const params = { path: text('the deployment path, including its slashes') }
+
+export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
+  const list = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: "List the offers that the caller's teams may deploy",
+    query: pageQuery({ search: text('search terms to match in the name and description'), ...atQuery }),
+    answers: { 200: pageOf('CatalogEntry') },
+  })
+  app.get<{ Querystring: PageQuery & { readonly search?: string } }>(
+    '/api/v1/catalog',
+    { schema: list },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      const page = pageRequest('catalog', request.query)
+      return sealPage('catalog', reads.catalog(page, request.query.search))
+    },
+  )
+  const one = { tag, summary: 'Get an offer with its form', query: query(atQuery), params: nameParam }
+  app.get<ByName>(
+    '/api/v1/catalog/:name',
+    { schema: routeSchema({ access: 'filtered', ...one, answers: { 200: ref('CatalogEntry') } }) },
+    async (request, reply) => (await readsAt(context, request, reply)).offer(request.params.name),
+  )
+}
+
+interface ListQuery extends PageQuery, Omit<DeploymentFilter, 'state'> {
+  readonly state?: string
+}
+
+const SEARCH_LENGTH_MAX = 200
+
+function listRoute(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List deployments, with counts by state',
+    query: pageQuery({
+      state: text(`filter by a comma-separated list of states: ${DEPLOYMENT_STATES.join(', ')}`),
+      uses: text('filter by offer'),
+      below: text('filter by path, including the paths below it'),
+      search: {
+        ...text('search terms to match in the path, offer, state, groups and labels'),
+        maxLength: SEARCH_LENGTH_MAX,
+      },
+      behind: { ...boolean, description: 'filter by whether the offer has a newer version' },
+      shared: {
+        ...boolean,
+        description:
+          "list the deployments that are shared with the caller's teams instead of the caller's own",
+      },
+      sort: {
+        ...oneOf('path', 'trouble'),
+        description:
+          '`trouble` sorts blocked deployments first, then those in progress, then ready ones. A deployment that changes state between pages can be missed',
+      },
+      ...atQuery,
+    }),
+    answers: { 200: ref('Deployments') },
+  })
+  app.get<{ Querystring: ListQuery }>('/api/v1/deployments', { schema }, async (request, reply) => {
+    const filter = filterIn(request.query)
+    const list = filter.sort === 'trouble' ? `${tag} by trouble` : tag
+    const reads = await readsAt(context, request, reply)
+    const found = await reads.deployments(pageRequest(list, request.query), filter)
+    return { ...found, ...sealPage(list, found) }
+  })
+}
+
+function filterIn({ state, ...rest }: ListQuery): DeploymentFilter {
+  const refuse = (message: string): never => {
+    throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+  }
+  const { below = '/' } = rest
+  if (below !== '/' && !isPath(below.replace(/\/$/, '')))
+    refuse(`below: expected a path such as /shop/staging, got ${JSON.stringify(below)}`)
+  const states = state
+    ?.split(',')
+    .map(
+      word =>
+        DEPLOYMENT_STATES.find(one => one === word) ??
+        refuse(`state: expected any of ${DEPLOYMENT_STATES.join(', ')}, got ${JSON.stringify(word)}`),
+    )
+  return { ...rest, ...(states && { state: states }) }
+}
+
+const url = '/api/v1/deployments'
+const pathOf = (request: FastifyRequest<ByPath>): string => assertConfigPath(request.params.path)
+
+export function deploymentRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const read = (summary: string, answer: string) => ({
+    schema: routeSchema({
+      access: 'filtered',
+      tag,
+      summary,
+      query: query(atQuery),
+      params,
+      answers: { 200: ref(answer) },
+    }),
+  })
+  listRoute(app, context)
+  app.get<ByPath>(`${url}/:path`, read('Get a deployment', 'Deployment'), async (request, reply) =>
+    (await readsAt(context, request, reply)).deployment(pathOf(request)),
+  )
+  app.get<ByPath>(
+    '/api/v1/engine-plans/:path',
+    read('Get the latest engine plan of a deployment', 'EnginePlan'),
+    async (request, reply) => (await readsAt(context, request, reply)).deploymentPlan(pathOf(request)),
+  )
+  const summary =
+    'Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes'
+  const forget = {
+    ...boolean,
+    description:
+      'remove the deployment without running its engine, so its resources may still exist. Requires the publisher role',
+  }
+  app.delete<ByPath & { Querystring: { readonly forget?: boolean } }>(
+    `${url}/:path`,
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary,
+        query: query({ ...forceQuery, forget }),
+        params,
+        answers: jobAnswers,
+      }),
+    },
+    async (request, reply) => {
+      const version = demandedVersion(request.headers)
+      const asked = [pathOf(request), version, callerOf(request)] as const
+      const job = await (request.query.forget === true
+        ? control.forgetDeployment(...asked)
+        : control.remove('deployment', ...asked))
+      return answerJob(context, request, reply, job)
+    },
+  )
+  steeringRoutes(app, context)
+}
+
+function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const seen = {
+    plan: {
+      ...text('the digest of the reviewed plan, or a prefix of it'),
+      pattern: '^[0-9a-f]{8,64}$',
+    },
+  }
+  for (const [action, tail, about] of STEERING) {
+    const body = nullable(closed({}, action === 'promote' ? seen : {}))
+    app.post<ByPath & { Body: { readonly plan?: string } | null | undefined }>(
+      `${url}/:path/${tail}`,
+      {
+        config: { hasNoRateLimit: action === 'abort' },
+        schema: routeSchema({ access: 'command', tag, summary: about, params, body, answers: jobAnswers }),
+      },
+      async (request, reply) => {
+        const job = await control.steerDeployment(
+          pathOf(request),
+          action,
+          callerOf(request),
+          request.body?.plan,
+        )
+        return answerJob(context, request, reply, job)
+      },
+    )
+  }
+}
+
+export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag: 'jobs',
+    summary:
+      'Get the engine logs of a job, with secrets redacted. As SSE, streams from the first line until the `end` event',
+    query: query(),
+    params: { id: text() },
+    answers: { 200: ref('JobLog') },
+    produces: [JSON_TYPE, EVENT_STREAM],
+  })
+  app.get<{ Params: { readonly id: string } }>('/api/v1/jobs/:id/log', { schema }, async (request, reply) => {
+    const read = async (): Promise<JobLogView> =>
+      (await readsAt(context, request, reply)).jobLog(request.params.id)
+    const log = await read()
+    if (
+      request.method === 'HEAD' ||
+      negotiate(request.headers.accept, [JSON_TYPE, EVENT_STREAM]) === JSON_TYPE
+    )
+      return log
+    const leave = context.streams.take(clientOf(request))
+    reply.hijack()
+    reply.raw.writeHead(200, { ...reply.getHeaders(), ...STREAM_HEADERS } as Record<string, string>)
+    reply.raw.flushHeaders()
+    try {
+      await followLog(context, request, reply, read)
+    } catch (err) {
+      context.logger.warn({ err, traceId: request.traceId }, 'stopped streaming a job log')
+    } finally {
+      leave()
+      reply.raw.end()
+    }
+    return reply
+  })
+}
+
+/** A log is bounded, so all of it fits the buffer of a reader that does not read. */
+async function followLog(
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  read: () => Promise<JobLogView>,
+): Promise<void> {
+  const gone = untilGone(context, reply)
+  const sent = new Map<string, number>()
+  for (let looks = 1; !gone.aborted && stillHolds(context, request); looks++) {
+    const { parts, isEnded } = await read()
+    for (const { id, lines, ...about } of parts) {
+      for (const line of lines.slice(sent.get(id) ?? 0))
+        reply.raw.write(`event: line\ndata: ${JSON.stringify({ ...about, line })}\n\n`)
+      sent.set(id, Math.max(lines.length, sent.get(id) ?? 0))
+    }
+    if (isEnded) return void reply.raw.write('event: end\ndata: {}\n\n')
+    if (looks % SILENT_LOOKS_MAX === 0) reply.raw.write(':\n\n')
+    await new Promise<void>(resolve => context.clock.startTimer(FOLLOW_MS, resolve))
+  }
+}

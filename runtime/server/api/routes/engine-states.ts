@@ -1,0 +1,78 @@
+import type { FastifyInstance } from 'fastify'
+import { ENGINE_STATE_BYTES_MAX, MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { closed, object, text } from '../../../core/manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+import { kept } from '../../../core/governance/reader.ts'
+import { readerOf } from '../consistency.ts'
+
+interface ByPath {
+  readonly Params: { readonly path: string }
+}
+
+export const stateField = text(
+  `the base64-encoded state file, at most ${ENGINE_STATE_BYTES_MAX / 2 ** 20} MiB`,
+)
+
+export function decodeState(base64: string): Uint8Array {
+  const bytes = Buffer.from(base64, 'base64')
+  const message =
+    bytes.toString('base64') !== base64.replaceAll(/\s/g, '')
+      ? 'state: expected base64'
+      : bytes.length > ENGINE_STATE_BYTES_MAX && `state: expected at most ${ENGINE_STATE_BYTES_MAX} bytes`
+  if (message === false) return bytes
+  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+}
+
+export function engineStateRoutes(app: FastifyInstance, context: ApiContext): void {
+  const url = '/api/v1/engine-states/:path'
+  const common = {
+    access: 'command',
+    tag: 'deployments',
+    params: { path: text('the deployment path, including its slashes') },
+  } as const
+  const pull = routeSchema({
+    ...common,
+    summary: "Get a deployment's engine state. Requires the publisher role and is recorded in the audit log",
+    answers: { 200: object({ path: text(), state: stateField }) },
+  })
+  app.get<ByPath>(url, { config: { answeredBy: 'leader' }, schema: pull }, async (request, reply) => {
+    const path = assertConfigPath(request.params.path)
+    const state = await context.control.pullState(path, callerOf(request))
+    return reply
+      .header('cache-control', 'no-store')
+      .send({ path, state: Buffer.from(state).toString('base64') })
+  })
+  const push = routeSchema({
+    ...common,
+    summary: "Replace a deployment's engine state. Requires the publisher role, and approval rules apply",
+    body: closed({ state: stateField }),
+    answers: jobAnswers,
+  })
+  app.post<ByPath & { Body: { readonly state: string } }>(
+    '/api/v1/deployments/:path/state/push',
+    {
+      config: { holdsValues: true },
+      schema: push,
+      bodyLimit: MANIFEST_BODY_BYTES_MAX,
+      attachValidation: true,
+    },
+    async (request, reply) => {
+      const path = assertConfigPath(request.params.path)
+      // A caller without a role gets 403, whatever the body is.
+      if (!readerOf(context, request).may('viewer', path)) throw kept(path)
+      if (request.validationError !== undefined) throw request.validationError
+      const state = decodeState(request.body.state)
+      return answerJob(
+        context,
+        request,
+        reply,
+        await context.control.pushState(path, state, callerOf(request)),
+      )
+    },
+  )
+}

@@ -1,0 +1,90 @@
+import type { FastifyInstance } from 'fastify'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { ApiContext } from '../api-context.ts'
+import { clientOf, stillHolds } from '../authenticate.ts'
+import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, STREAM_HEADERS, streamEvents } from '../event-stream.ts'
+import { redactEvent } from '../redact.ts'
+import { negotiate } from '../representations.ts'
+import { readerOf } from '../consistency.ts'
+import { query, routeSchema } from '../schemas/route-schema.ts'
+import { boolean, text } from '../../../core/manifest/json-schema.ts'
+
+interface EventsQuery {
+  readonly since?: string
+  readonly group?: string
+  readonly typed: boolean
+}
+
+const STREAM =
+  'Each message has an `id`, the event type in `event`, and an `Event` in `data`. ' +
+  'If the requested position was compacted or belongs to another journal timeline, a `reset` message with a `Reset` replaces the lost events. ' +
+  'A message without `data` only advances the position. Before the first `id`, the position is `Konor-Index` followed by `.999999999`. ' +
+  'To resume on another central, also send the TIMELINE-SEQ part of the position as `?index=`. Otherwise, a lagging central responds with `reset`.'
+
+/** How soon a reader connects again, in milliseconds. */
+const RECONNECT_MS = 1000
+
+export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control, streams, closing, clock, metrics, logger } = context
+  const schema = routeSchema({
+    access: 'filtered',
+    tag: 'events',
+    summary: 'Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`',
+    query: query({
+      since: sinceSchema,
+      group: text('filter by group'),
+      typed: {
+        ...boolean,
+        default: true,
+        description: 'if false, every event has the type `message`, so a browser needs only one listener',
+      },
+    }),
+    answers: { 200: text(STREAM) },
+    produces: [EVENT_STREAM],
+  })
+  app.get<{ Querystring: EventsQuery }>(
+    '/api/v1/events',
+    { schema, exposeHeadRoute: false },
+    (request, reply) => {
+      negotiate(request.headers.accept, [EVENT_STREAM])
+      // The header, which a browser sends when it connects again, is newer than the position in the URL.
+      const since = lastEventId(request.headers['last-event-id']) ?? request.query.since
+      // Each event gets a new reader, because roles can change while the stream is open.
+      readerOf(context, request)
+      const leave = streams.take(clientOf(request))
+      const gone = new AbortController()
+      const signal = AbortSignal.any([gone.signal, closing])
+      reply.raw.once('close', () => gone.abort())
+      const mayRead = (): boolean => {
+        if (!stillHolds(context, request)) gone.abort()
+        return !gone.signal.aborted
+      }
+      reply.hijack()
+      const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
+      reply.raw.writeHead(200, { ...headers, 'Konor-Index': control.index() } as Record<string, string>)
+      reply.raw.write(`retry: ${RECONNECT_MS}\n\n`)
+      const events = control.events(since, signal)
+      const { group, typed: isTyped } = request.query
+      streamEvents({
+        raw: reply.raw,
+        events,
+        signal,
+        mayRead,
+        redact: event => redactEvent(readerOf(context, request), event),
+        group,
+        isTyped,
+        clock,
+        metrics,
+      })
+        .catch((err: unknown) => logger.error({ err, traceId: request.traceId }, 'event stream failed'))
+        .finally(leave)
+    },
+  )
+}
+
+function lastEventId(header: string | string[] | undefined): string | undefined {
+  if (header === undefined || header === '') return undefined
+  if (typeof header === 'string' && new RegExp(EVENT_ID_PATTERN).test(header)) return header
+  const message = 'header Last-Event-ID: expected TIMELINE-SEQ.K'
+  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+}

@@ -1,0 +1,107 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { COMMIT_ACTION } from '../../../core/contract/deployment-views.ts'
+import { PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
+import { array, closed, nullable, object, ref, text, time } from '../../../core/manifest/json-schema.ts'
+import { nameSchema } from '../../../core/manifest/schemas.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { guardedAudit } from '../guard-audit.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf, readsAt } from '../consistency.ts'
+import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { jobAnswers, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { maySeeSource, syncSource } from './sources.ts'
+
+const tag = 'gitops'
+const next = nullable(text('the cursor for the next page'))
+
+/** Sources and delivered deployments side by side, as Nestor names them. */
+export function gitopsRoutes(app: FastifyInstance, context: ApiContext): void {
+  statusRoute(app, context)
+  syncRoute(app, context)
+  historyRoute(app, context)
+}
+
+function statusRoute(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List all sources, and the deployments that are delivered to Git with their last Argo CD status',
+    query: pageQuery(),
+    answers: { 200: object({ sources: array(ref('Source')), items: array(ref('Deployment')), next }) },
+  })
+  const config = { answeredBy: 'leader' } as const
+  app.get<{ Querystring: PageQuery }>('/api/v1/gitops/status', { config, schema }, async (request, reply) => {
+    const reader = readerOf(context, request)
+    const sources = context.control.sources({ limit: PAGE_ITEMS_MAX }).items
+    const reads = await readsAt(context, request, reply)
+    const found = await reads.deployments(pageRequest(tag, request.query), { delivered: true })
+    return { sources: sources.filter(one => maySeeSource(reader, one)), ...sealPage(tag, found) }
+  })
+}
+
+type SyncBody = { readonly source: string } | { readonly deployment: string }
+
+function syncRoute(app: FastifyInstance, context: ApiContext): void {
+  const body = closed(
+    {},
+    {
+      source: { ...nameSchema, description: 'the source to poll now, as with `sources/{name}/sync`' },
+      deployment: text('the path of a deployment to deliver and sync again, as with `rollout/retry`'),
+    },
+  )
+  const schema = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Poll a source now, or start a job that reconciles a deployment in Git and Argo CD',
+    body: { ...body, minProperties: 1, maxProperties: 1 },
+    answers: { ...jobAnswers, 200: { anyOf: [ref('Sync'), ref('Job')] } },
+  })
+  app.post('/api/v1/gitops/sync', { schema }, async (request: FastifyRequest<{ Body: SyncBody }>, reply) => {
+    const asked = request.body
+    if ('source' in asked) return syncSource(context, request, asked.source, false)
+    const path = assertConfigPath(asked.deployment)
+    const job = await context.control.steerDeployment(path, 'retry', callerOf(request))
+    return answerJob(context, request, reply, job)
+  })
+}
+
+function historyRoute(app: FastifyInstance, context: ApiContext): void {
+  const commit = object({
+    at: time,
+    deployment: text(),
+    source: text(),
+    branch: text(),
+    folder: text(),
+    commit: text(),
+    job: text(),
+    by: text('the caller who requested the change'),
+  })
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List deployment commits from the audit log, newest first. Includes deleted deployments',
+    query: pageQuery({ deployment: text('filter by deployment path') }),
+    answers: { 200: object({ items: array(commit), next }) },
+  })
+  app.get<{ Querystring: PageQuery & { readonly deployment?: string } }>(
+    '/api/v1/gitops/history',
+    { schema },
+    async request => {
+      const { deployment: path } = request.query
+      const reader = readerOf(context, request)
+      const found = await guardedAudit(context.control, reader, historyRequest('commits', request.query), {
+        action: COMMIT_ACTION,
+        ...(path !== undefined && { resource: addressNamed('deployment', assertConfigPath(path)) }),
+      })
+      const items = found.items.map(({ at, resource, detail }) => ({
+        at,
+        deployment: resource.slice('deployment'.length),
+        ...detail,
+      }))
+      return sealPage('commits', { items, next: found.next })
+    },
+  )
+}

@@ -1,0 +1,198 @@
+import type { FastifyInstance } from 'fastify'
+import type { ApiContext } from '../api-context.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { demandedVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { demandListed } from '../guard-reads.ts'
+import { pageOf } from '../schemas/components.ts'
+import { jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { boolean, closed, integer, nullable, object, ref } from '../../../core/manifest/json-schema.ts'
+import type { RolloutAction } from '../../../core/contract/writes.ts'
+import { answerJob } from '../answer-job.ts'
+import { callerOf } from '../authenticate.ts'
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+const tag = 'groups'
+const params = nameParam
+const awaited = { ...boolean, description: 'return only nodes that have a problem or are still updating' }
+
+/** What belongs to a group; the group itself is served as every kind is. */
+export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
+  const revisions = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List the revisions of a group, newest first',
+    query: pageQuery(atQuery),
+    params,
+    answers: { 200: pageOf('Revision') },
+  })
+  app.get<ByName & { Querystring: PageQuery }>(
+    '/api/v1/groups/:name/revisions',
+    { schema: revisions },
+    async (request, reply) => {
+      const { name } = request.params
+      const list = `groups/${name}/revisions`
+      const reads = await readsAt(context, request, reply)
+      return sealPage(list, reads.groupRevisions(name, pageRequest(list, request.query)))
+    },
+  )
+
+  const diffQuery = query({ from: integer, to: integer, ...atQuery })
+  const diff = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'Compare two revisions',
+    query: { ...diffQuery, required: ['from', 'to'] },
+    params,
+    answers: { 200: ref('Diff') },
+  })
+  app.get<ByName & { Querystring: { readonly from: number; readonly to: number } }>(
+    '/api/v1/groups/:name/diff',
+    { schema: diff },
+    async (request, reply) => {
+      const { from, to } = request.query
+      return (await readsAt(context, request, reply)).groupDiff(request.params.name, from, to)
+    },
+  )
+
+  const nodes = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List the nodes of a group with their rollout progress',
+    query: pageQuery({ awaited, ...atQuery }),
+    params,
+    answers: { 200: pageOf('GroupNode') },
+  })
+  app.get<ByName & { Querystring: PageQuery & { readonly awaited?: boolean } }>(
+    '/api/v1/groups/:name/nodes',
+    { schema: nodes },
+    async (request, reply) => {
+      const { name } = request.params
+      const list = `groups/${name}/nodes`
+      const reads = await readsAt(context, request, reply)
+      return sealPage(list, reads.groupNodes(name, pageRequest(list, request.query), request.query))
+    },
+  )
+
+  effectiveRoute(app, context)
+}
+
+function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
+  const effective = routeSchema({
+    access: 'filtered',
+    tag,
+    summary:
+      'Get the merged configuration of the committed revision or of `revision`, with the origin of each value',
+    query: query({ revision: integer, ...atQuery }),
+    params,
+    answers: { 200: ref('Effective') },
+    produces: [JSON_TYPE, YAML_TYPE],
+  })
+  app.get<ByName & { Querystring: { readonly revision?: number } }>(
+    '/api/v1/groups/:name/effective',
+    { schema: effective },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      const view = await reads.effective(request.params.name, request.query.revision)
+      return sendConfiguration(request, reply, view)
+    },
+  )
+}
+
+const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
+  pause: 'Pause the rollout, so that no more nodes receive the candidate',
+  resume: 'Resume a paused rollout',
+  promote: 'Promote a rollout that is waiting for manual promotion',
+  abort: 'Abort the rollout and return the nodes to the committed revision',
+  retry: 'Retry a rejected, quarantined or held change',
+}
+
+const ACTIONS = Object.keys(SUMMARIES) as RolloutAction[]
+
+const promotion = nullable(
+  object(
+    {},
+    {
+      wave: {
+        ...integer,
+        minimum: 1,
+        description: 'the wave to promote. The response is 409 if the rollout is at another wave',
+      },
+    },
+  ),
+)
+
+/**
+ * Controls of a rollout address the job that holds the group's lock: they never queue behind it. `If-Match` names the
+ * revision that somebody saw when they decided.
+ */
+export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const common = { tag: 'rollouts', params, answers: jobAnswers }
+  for (const action of ACTIONS)
+    app.post<ByName & { Body: { readonly wave?: number } | null | undefined }>(
+      `/api/v1/groups/:name/rollout/${action}`,
+      {
+        config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
+        schema: routeSchema({
+          access: 'command',
+          ...common,
+          summary: SUMMARIES[action],
+          ...(action === 'promote' && { body: promotion }),
+        }),
+      },
+      async (request, reply) => {
+        const seen = demandedVersion(request.headers)
+        const wave = action === 'promote' ? request.body?.wave : undefined
+        const job = await control.rollout(request.params.name, action, callerOf(request), seen, wave)
+        return answerJob(context, request, reply, job)
+      },
+    )
+
+  const summary = 'Accept a rollback: make the running version the head of each held path'
+  app.post<ByName>(
+    '/api/v1/groups/:name/rollout/keep',
+    { schema: routeSchema({ access: 'command', ...common, summary }) },
+    async (request, reply) => {
+      const seen = demandedVersion(request.headers)
+      const job = await control.keepRunning(request.params.name, callerOf(request), seen)
+      return answerJob(context, request, reply, job)
+    },
+  )
+
+  const undo = routeSchema({
+    access: 'filtered',
+    tag: 'rollouts',
+    summary: 'Get the revision that a rollback would restore by default',
+    params,
+    answers: { 200: object({ to: nullable(integer) }) },
+  })
+  app.get<ByName>(
+    '/api/v1/groups/:name/undo',
+    { config: { answeredBy: 'leader' }, schema: undo },
+    async request => ({
+      to: await control.undoTarget(demandListed(readerOf(context, request), 'group', request.params.name)),
+    }),
+  )
+
+  const schema = routeSchema({
+    access: 'command',
+    tag: 'rollouts',
+    summary: 'Roll back: create a revision that restores revision `to`, or the previous revision',
+    params,
+    body: nullable(closed({}, { to: integer })),
+    answers: jobAnswers,
+  })
+  app.post<ByName & { Body: { readonly to?: number } | null | undefined }>(
+    '/api/v1/groups/:name/rollback',
+    { config: { hasNoRateLimit: true }, schema },
+    async (request, reply) => {
+      const seen = demandedVersion(request.headers)
+      const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)
+      return answerJob(context, request, reply, job)
+    },
+  )
+}

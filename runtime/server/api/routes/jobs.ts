@@ -1,0 +1,138 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { kept } from '../../../core/governance/reader.ts'
+import { answerJob } from '../answer-job.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { pageOf } from '../schemas/components.ts'
+import { jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
+
+interface JobsQuery extends PageQuery {
+  readonly state?: string
+  readonly group?: string
+}
+
+interface CancelBody {
+  readonly mode?: 'stop-after-current' | 'abort-and-observe'
+}
+
+interface ById {
+  readonly Params: { readonly id: string }
+}
+
+const tag = 'jobs'
+const params = { id: text() }
+const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
+
+export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
+  const listSchema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List jobs, newest first',
+    query: pageQuery({ state: states, group: text(), ...atQuery }),
+    answers: { 200: pageOf('Job') },
+  })
+  app.get<{ Querystring: JobsQuery }>('/api/v1/jobs', { schema: listSchema }, async (request, reply) => {
+    const { query: wanted } = request
+    const filter = {
+      ...(wanted.state === undefined ? {} : { state: wanted.state }),
+      ...(wanted.group === undefined ? {} : { group: wanted.group }),
+    }
+    const reads = await readsAt(context, request, reply)
+    const { items, next } = reads.jobs(pageRequest('jobs', wanted), filter)
+    return sealPage('jobs', { items: await Promise.all(items.map(job => withSummary(reads, job))), next })
+  })
+
+  app.get<ById>(
+    '/api/v1/jobs/:id',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Get a job',
+        query: query(atQuery),
+        params,
+        answers: { 200: ref('Job') },
+      }),
+    },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      return withSummary(reads, reads.job(request.params.id))
+    },
+  )
+
+  app.get<ById>(
+    '/api/v1/jobs/:id/plan',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Get the plan of a job',
+        query: query(atQuery),
+        params,
+        answers: { 200: ref('Plan') },
+      }),
+    },
+    async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
+  )
+  steeringRoutes(app, context)
+}
+
+function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const cancelSchema = routeSchema({
+    access: 'filtered-command',
+    tag,
+    summary:
+      'Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes',
+    params,
+    body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
+    answers: jobAnswers,
+  })
+  app.post<ById & { Body: CancelBody | null | undefined }>(
+    '/api/v1/jobs/:id/cancel',
+    { schema: cancelSchema },
+    async (request, reply) => {
+      const mode = request.body?.mode ?? 'stop-after-current'
+      const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))
+      return answerJob(context, request, reply, job)
+    },
+  )
+
+  app.post<ById>(
+    '/api/v1/jobs/:id/retry',
+    {
+      schema: routeSchema({
+        access: 'filtered-command',
+        tag,
+        summary: 'Retry a paused or failed job',
+        params,
+        answers: jobAnswers,
+      }),
+    },
+    async (request, reply) =>
+      answerJob(
+        context,
+        request,
+        reply,
+        await control.retryJob(shownId(context, request), callerOf(request)),
+      ),
+  )
+}
+
+/** A refusal would name the paths of a job that is kept from the caller. */
+function shownId(context: ApiContext, request: FastifyRequest<ById>): string {
+  const { id } = request.params
+  if (readerOf(context, request).isKept(jobAddress(id))) throw kept(`job ${id}`)
+  return id
+}
+
+async function withSummary(reads: StateReads, job: JobView): Promise<JobView> {
+  const summary = await reads.jobSummary(job.id)
+  return summary === undefined ? job : { ...job, summary }
+}

@@ -1,0 +1,73 @@
+import type { FastifyInstance } from 'fastify'
+import type { Kind, KindRoutes } from '../../../core/kinds/kind.ts'
+import { ref } from '../../../core/manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { demandedVersion } from '../representations.ts'
+import { atQuery, readsAt } from '../consistency.ts'
+import { pageOf } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+/** The list, one and `DELETE` of every kind that has no routes of a form of its own. */
+export function kindRoutes(app: FastifyInstance, context: ApiContext): void {
+  for (const kind of context.kinds) if (kind.routes !== undefined) routesOf(app, context, kind, kind.routes)
+}
+
+function routesOf(
+  app: FastifyInstance,
+  context: ApiContext,
+  { kind, singular, plural: tag }: Kind,
+  { list, one, summaries }: KindRoutes<unknown>,
+): void {
+  const { control } = context
+  const params = nameParam
+  const url = `/api/v1/${tag}`
+
+  const listSchema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: summaries.list,
+    query: pageQuery(atQuery),
+    answers: { 200: pageOf(kind) },
+  })
+  app.get<{ Querystring: PageQuery }>(url, { schema: listSchema }, async (request, reply) =>
+    sealPage(tag, list(await readsAt(context, request, reply), pageRequest(tag, request.query))),
+  )
+
+  const oneSchema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: summaries.one,
+    query: query(atQuery),
+    params,
+    answers: { 200: ref(kind) },
+  })
+  app.get<ByName>(`${url}/:name`, { schema: oneSchema }, async (request, reply) =>
+    one(await readsAt(context, request, reply), request.params.name),
+  )
+
+  const removeSchema = routeSchema({
+    access: 'command',
+    tag,
+    summary: summaries.remove,
+    query: query(forceQuery),
+    params,
+    answers: jobAnswers,
+  })
+  app.delete<ByName & { Querystring: { readonly force?: boolean } }>(
+    `${url}/:name`,
+    { schema: removeSchema },
+    async (request, reply) => {
+      const version = demandedVersion(request.headers)
+      const { force = false } = request.query
+      const job = await control.remove(singular, request.params.name, version, callerOf(request), { force })
+      return answerJob(context, request, reply, job)
+    },
+  )
+}

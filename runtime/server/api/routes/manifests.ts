@@ -1,0 +1,189 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import {
+  array,
+  boolean,
+  closed,
+  digest,
+  integer,
+  mapOf,
+  object,
+  oneOf,
+  ref,
+  text,
+} from '../../../core/manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
+import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
+import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
+import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
+import { fileModeSchema } from '../../../core/kinds/offer/offer.ts'
+import type { ApplyOptions } from '../../../core/contract/writes.ts'
+
+interface ApplyQuery {
+  readonly dryRun?: boolean
+  readonly plan?: Digest
+  readonly onFailure?: 'keep' | 'rollback-all'
+  readonly supersede?: boolean
+}
+
+/** What the body parsers make of manifests in any accepted media type. */
+const body = closed({
+  sources: array(
+    closed(
+      { file: text(), text: text() },
+      {
+        offers: {
+          ...mapOf(mapOf(text())),
+          description: 'base64 file contents, by offer name and path relative to the manifest',
+        },
+        modes: {
+          ...mapOf(mapOf(fileModeSchema)),
+          description: 'file modes, by offer name and path relative to the manifest',
+        },
+      },
+    ),
+  ),
+})
+const tag = 'manifests'
+export const dryRunSchema = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
+
+/** `apply`, `plan` and `diff`: manifests in, YAML or JSON. */
+export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  acceptManifestBodies(app)
+
+  const schema = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Apply manifests atomically. With `dryRun`, only report the result',
+    query: query({
+      dryRun: boolean,
+      plan: digest,
+      onFailure: oneOf('keep', 'rollback-all'),
+      supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
+    }),
+    body,
+    answers: { ...jobAnswers, 200: { anyOf: [ref('Job'), dryRunSchema] } },
+  })
+  app.post<{ Body: ManifestBody; Querystring: ApplyQuery }>(
+    '/api/v1/apply',
+    { config: { takesManifests: true, holdsValues: true }, schema },
+    async (request, reply) => {
+      const { dryRun, plan: planDigest, onFailure, supersede } = request.query
+      const { sources } = request.body
+      const caller = callerOf(request)
+      const options = {
+        ...(planDigest === undefined ? {} : { planDigest }),
+        ...(onFailure === undefined ? {} : { onFailure }),
+        ...(supersede === undefined ? {} : { supersede }),
+      }
+      if (dryRun === true) return answerDryRun(context, request, sources, options)
+      return answerJob(context, request, reply, await control.apply(sources, options, caller))
+    },
+  )
+
+  fleetDiffRoute(app, context)
+  checkRoute(app, context)
+  previewRoutes(app, context)
+}
+
+export async function answerDryRun(
+  context: ApiContext,
+  request: FastifyRequest,
+  sources: ManifestBody['sources'],
+  options: ApplyOptions,
+): Promise<object> {
+  const { control } = context
+  const { plan, diff } = await control.dryRun(sources, options, callerOf(request))
+  const reader = readerOf(context, request)
+  return { dryRun: true, plan: shownPlan(control, reader, plan), diff: shownDiff(control, reader, diff) }
+}
+
+function previewRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  app.post<{ Body: ManifestBody }>(
+    '/api/v1/plan',
+    {
+      config: { takesManifests: true, isPreview: true },
+      schema: routeSchema({
+        access: 'filtered-command',
+        tag,
+        summary: 'Compile manifests into a plan, and return it with its digest',
+        body,
+        answers: { 200: ref('Plan') },
+      }),
+    },
+    async request => {
+      const { plan } = await control.preview(request.body.sources, callerOf(request))
+      return shownPlan(control, readerOf(context, request), plan)
+    },
+  )
+
+  app.post<{ Body: ManifestBody }>(
+    '/api/v1/diff',
+    {
+      config: { takesManifests: true, isPreview: true },
+      schema: routeSchema({
+        access: 'filtered-command',
+        tag,
+        summary: 'Show what manifests would change',
+        body,
+        answers: { 200: ref('Diff') },
+      }),
+    },
+    async request => {
+      const { diff } = await control.preview(request.body.sources, callerOf(request))
+      return shownDiff(control, readerOf(context, request), diff)
+    },
+  )
+}
+
+function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
+  const names = (description: string) => array(text(description))
+  const group = object(
+    {
+      group: text(),
+      policy: text(),
+      running: { ...integer, description: "the revision that the group's nodes run" },
+    },
+    { changes: array(ref('EntryDiff')) },
+  )
+  const look = object({
+    told: { ...integer, description: 'the number of nodes that reported their revisions' },
+    unheard: names('a node that has not connected'),
+    tooOld: names('a node whose agent is too old to report its revisions'),
+    unknownNodes: names("the self-reported name of an agent whose key is not in this central's data"),
+    unknownGroups: names("a group that a node serves without being a member in this central's data"),
+  })
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
+    answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
+  })
+  app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
+    // The bundles of nodes do not say which path a value is of, so nothing of them can be left out for a reader.
+    demandAll(readerOf(context, request), 'the configuration of all nodes')
+    return context.control.fleetDiff()
+  })
+}
+
+function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
+  app.post<{ Body: ManifestBody }>(
+    '/api/v1/policies/check',
+    {
+      config: { takesManifests: true, isPreview: true },
+      schema: routeSchema({
+        access: 'command',
+        tag: 'policies',
+        summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
+        body,
+        answers: { 200: ref('PolicyVerdict') },
+      }),
+    },
+    async request => control.checkPolicies(request.body.sources, callerOf(request)),
+  )
+}

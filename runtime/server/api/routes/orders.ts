@@ -1,0 +1,153 @@
+import type { FastifyInstance } from 'fastify'
+import { deploymentDocument } from '../../../core/manifest/documents-in.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  closed,
+  mapOf,
+  oneOf,
+  ref,
+  text,
+} from '../../../core/manifest/json-schema.ts'
+import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { jobAnswers, nameParam, routeSchema } from '../schemas/route-schema.ts'
+import type { OrderFlags } from '../../../../actors/vocabulary/engine-plan.ts'
+import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
+import type { OrderOptions } from '../../../core/contract/writes.ts'
+import { decodeState, engineStateRoutes, stateField } from './engine-states.ts'
+import { answerDryRun, dryRunSchema } from './manifests.ts'
+
+/** Orders that one validation takes. */
+export const VALIDATED_MAX = 1_000
+const REPLACED_MAX = 32
+
+type OrderBody = Parameters<typeof deploymentDocument>[0]
+
+interface Orders {
+  readonly Body: { readonly deployments: readonly OrderBody[] }
+}
+
+const required = { path: text('the deployment path'), uses: text('the name of an offer in the catalog') }
+const optional = {
+  version: { type: 'integer', minimum: 1, description: 'the offer version to pin' },
+  with: {
+    ...mapOf(anyValue),
+    description: 'the input values. Reference another deployment\'s output with { "$output": "PATH#NAME" }',
+  },
+  for: array(text('a group whose processes receive the outputs')),
+  share: array(text('a team whose deployments may reference the outputs')),
+  prefix: text('a prefix for every output name'),
+  upgrade: oneOf('first', 'never'),
+  labels: mapOf(text()),
+}
+const order = closed(required, optional)
+const orderWithOptions = closed(required, {
+  ...optional,
+  replace: {
+    ...array({ ...text('a resource to destroy and recreate'), minLength: 1, maxLength: 512 }),
+    minItems: 1,
+    maxItems: REPLACED_MAX,
+  },
+  forceConflicts: { ...boolean, description: 'take over fields that another Kubernetes field manager owns' },
+  adopt: {
+    ...text('the name of an existing Helm release'),
+    pattern: '^[a-z0-9]([a-z0-9.-]{0,51}[a-z0-9])?$',
+  },
+  state: stateField,
+})
+
+interface Deploy {
+  readonly Body: OrderBody &
+    Pick<OrderFlags, 'replace' | 'adopt'> & { readonly forceConflicts?: boolean; readonly state?: string }
+}
+
+function deployRoutes(app: FastifyInstance, context: ApiContext): void {
+  const common = { access: 'command', tag: 'deployments', body: orderWithOptions } as const
+  const bodyLimit = MANIFEST_BODY_BYTES_MAX
+  const summary = 'Create or update a deployment'
+  app.post<Deploy>(
+    '/api/v1/deploy',
+    {
+      config: { holdsValues: true },
+      schema: routeSchema({ ...common, summary, answers: jobAnswers }),
+      bodyLimit,
+    },
+    async (request, reply) =>
+      answerJob(
+        context,
+        request,
+        reply,
+        await context.control.apply(...applyOf(request.body), callerOf(request)),
+      ),
+  )
+  const preview = routeSchema({
+    ...common,
+    summary: 'Preview the plan for a deployment without changing anything',
+    answers: { 200: dryRunSchema },
+  })
+  app.post<Deploy>(
+    '/api/v1/deploy/preview',
+    { config: { isPreview: true }, schema: preview, bodyLimit },
+    request => answerDryRun(context, request, ...applyOf(request.body)),
+  )
+}
+
+function applyOf({ replace, forceConflicts, adopt, state, ...body }: Deploy['Body']) {
+  const options: OrderOptions = {
+    ...(replace && { replace }),
+    ...(forceConflicts === true && { forceConflicts }),
+    ...(adopt !== undefined && { adopt }),
+    ...(state !== undefined && { state: decodeState(state) }),
+  }
+  return [[sourceOf(body, 'request')], { order: options }] as const
+}
+
+/** Orders as plain JSON, for portals. Each becomes a Deployment document, and goes the way of every manifest. */
+export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const tag = 'deployments'
+  deployRoutes(app, context)
+  engineStateRoutes(app, context)
+  const validation = {
+    body: closed({ deployments: { ...array(order), minItems: 1, maxItems: VALIDATED_MAX } }),
+    answers: { 200: ref('Validation') },
+  }
+  const sourcesOf = ({ deployments }: Orders['Body']) =>
+    deployments.map((one, at) => sourceOf(one, `deployments/${at}`))
+  app.post<Orders>(
+    '/api/v1/validate-dependencies',
+    {
+      config: { isPreview: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Validate deployments without changing anything',
+        ...validation,
+      }),
+    },
+    async request => control.validateOrders(sourcesOf(request.body), callerOf(request)),
+  )
+  const forTeam = 'Validate deployments as a member of this team, without changing anything'
+  app.post<Orders & { Params: { readonly name: string } }>(
+    '/api/v1/teams/:name/validate',
+    {
+      config: { isPreview: true },
+      schema: routeSchema({
+        access: 'command',
+        tag: 'teams',
+        summary: forTeam,
+        params: nameParam,
+        ...validation,
+      }),
+    },
+    async request => control.validateOrders(sourcesOf(request.body), callerOf(request), request.params.name),
+  )
+}
+
+function sourceOf(body: OrderBody, file: string): ManifestSource {
+  return { file, text: JSON.stringify(deploymentDocument(body)) }
+}

@@ -1,0 +1,150 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { requestAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { FOUND_KINDS, NEED_TONES } from '../../../core/contract/overview-views.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { Reader } from '../../../core/governance/vocabulary.ts'
+import { heldPaths } from '../../../core/kinds/group/components.ts'
+import {
+  array,
+  boolean,
+  integer,
+  liveness,
+  mapOf,
+  object,
+  oneOf,
+  ref,
+  text,
+  time,
+} from '../../../core/manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { listed, shownRequest } from '../guard-reads.ts'
+import { ALL } from '../overview/group-cases.ts'
+import { type Looked, needsOf } from '../overview/needs.ts'
+import { overviewOf } from '../overview/overview.ts'
+import { NEWEST_MAX, search } from '../overview/search.ts'
+import { query, routeSchema } from '../schemas/route-schema.ts'
+import { withHindrances } from './requests.ts'
+import { maySeeSource } from './sources.ts'
+
+const tag = 'overview'
+const unseen = array(text('a sentence that describes data that is missing from the response'))
+
+const oneCase = object(
+  { name: text('a name, path or ID, or the subject of an alert'), reason: text() },
+  {
+    waits: text('what the rollout is waiting for, if nodes rejected it'),
+    nodes: array(text('a node that the reason mentions')),
+    verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
+    revision: integer,
+    committed: integer,
+    held: heldPaths,
+    job: text(),
+    by: text(),
+    message: text(),
+    at: time,
+  },
+)
+const need = object(
+  { kind: oneOf(...Object.keys(NEED_TONES)), count: integer, cases: array(oneCase) },
+  {
+    isRemainder: {
+      ...boolean,
+      description: 'true if the item combines all remaining cases of its kind, regardless of cause',
+    },
+  },
+)
+const overview = object({
+  groups: object({ all: integer, steady: integer, moving: integer, items: array(ref('Group')) }),
+  deployments: object({ counts: mapOf(integer), held: integer, items: array(ref('Deployment')) }),
+  nodes: object({ counts: mapOf(integer), away: array(object({ name: text(), liveness, since: time })) }),
+})
+const found = object(
+  { kind: oneOf(...FOUND_KINDS), name: text() },
+  { path: text('the ConfigSet that contains the key'), state: text(), detail: text() },
+)
+
+/** What needs the caller, what moves, and a search of everything: each made of reads that the caller may do. */
+export function overviewRoutes(app: FastifyInstance, context: ApiContext): void {
+  const needs = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List the problems that need attention, most severe first, with one item per cause',
+    query: query(atQuery),
+    answers: { 200: object({ items: array(need), unseen }) },
+  })
+  app.get('/api/v1/needs', { schema: needs }, async (request, reply) =>
+    needsOf(await lookedAt(context, request, await readsAt(context, request, reply))),
+  )
+
+  const moving = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'List the rollouts and deployments in progress, with counts for the rest',
+    query: query(atQuery),
+    answers: { 200: overview },
+  })
+  app.get('/api/v1/overview', { schema: moving }, async (request, reply) =>
+    overviewOf(await readsAt(context, request, reply)),
+  )
+
+  const schema = routeSchema({
+    access: 'filtered',
+    tag,
+    summary:
+      'Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded',
+    query: query({
+      search: { ...text('search terms. A result must contain all of them'), maxLength: 200 },
+      limit: {
+        ...integer,
+        minimum: 1,
+        maximum: 100,
+        default: 5,
+        description: 'the maximum number of results per kind',
+      },
+      ...atQuery,
+    }),
+    answers: { 200: object({ items: array(found), counts: mapOf(integer), unseen }) },
+  })
+  app.get<{ Querystring: { readonly search?: string; readonly limit: number } }>(
+    '/api/v1/search',
+    { schema },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      const requests = await requestsOf(reads, readerOf(context, request))
+      const keys = context.control.apiKeys(ALL, listed(readerOf(context, request), 'key')).items
+      return search({ reads, keys, requests }, request.query.search ?? '', request.query.limit)
+    },
+  )
+}
+
+async function lookedAt(context: ApiContext, request: FastifyRequest, reads: StateReads): Promise<Looked> {
+  const { control } = context
+  const reader = readerOf(context, request)
+  const open = await Promise.all(
+    ['pending-review', 'approved'].map(state => requestsOf(reads, reader, state)),
+  )
+  const requests = open.flatMap(({ items }) => items.map(one => withHindrances(context, request, one)))
+  const { principal } = callerOf(request)
+  const steers = (offer: string) =>
+    reader.seesOffer(offer) && control.hindrance(principal, upgradeAddress(offer)) === undefined
+  const upgrades = reads
+    .catalog(ALL, undefined, steers)
+    .items.map(({ name }) => reads.upgrade(name, { isOwner: true, shows: () => false }))
+  if ('at' in (request.query as object)) return { reads, requests, upgrades }
+  const now = {
+    isFrozen: control.frozen(),
+    alerts: control.alerts(ALL, { state: 'raised' }, address => reader.sees(address)).items,
+    sources: control.sources(ALL).items.filter(source => maySeeSource(reader, source)),
+  }
+  return { reads, requests, upgrades, now }
+}
+
+async function requestsOf(reads: StateReads, reader: Reader, state?: string) {
+  const { items, next } = await reads.requests(
+    { limit: NEWEST_MAX },
+    { ...(state !== undefined && { state }), keep: ({ id }) => !reader.isKept(requestAddress(id)) },
+  )
+  return { items: items.map(one => shownRequest(reader, one)), next }
+}

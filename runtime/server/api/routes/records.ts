@@ -1,0 +1,132 @@
+import type { FastifyInstance } from 'fastify'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { array, integer, object, text, time } from '../../../core/manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { guardedAudit } from '../guard-audit.ts'
+import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
+import { demandAll } from '../guard-reads.ts'
+import { historyAtQuery, readerOf } from '../consistency.ts'
+import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import type { AuditFilter } from '../../../core/contract/reads.ts'
+import { historyRequest, type PageQuery, sealPage } from '../cursor.ts'
+import { pageOf } from '../schemas/components.ts'
+
+interface RecordsQuery {
+  readonly around?: number
+  readonly limit: number
+}
+
+/** The moments that `?at=SEQ` can name. */
+export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control, closing } = context
+  momentRoute(app, context)
+  const event = object({ type: text(), address: text() })
+  const record = object(
+    { seq: integer, at: time, events: array(event) },
+    {
+      more: { ...integer, description: 'the number of additional events in the record' },
+      by: text('the caller, such as `key/ana`'),
+      action: text('the action, as recorded in the audit log'),
+    },
+  )
+  const schema = routeSchema({
+    access: 'filtered',
+    tag: 'events',
+    summary:
+      'List the journal records around a sequence number, oldest first. Each is a valid value for `?at=`',
+    query: query({
+      around: { ...integer, minimum: 1, description: 'a sequence number (default: the latest record)' },
+      limit: { ...integer, minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
+    }),
+    answers: { 200: object({ items: array(record), first: integer, last: integer }) },
+  })
+  app.get<{ Querystring: RecordsQuery }>('/api/v1/records', { schema }, async request => {
+    demandAll(readerOf(context, request), 'the journal records')
+    return control.records(request.query.around, request.query.limit)
+  })
+
+  const detail = object(
+    {
+      seq: integer,
+      at: time,
+      events: array(event),
+      inputs: array(object({ route: text(), by: text() })),
+      messages: array(object({ from: text(), to: text(), event: text() })),
+    },
+    { more: integer, by: text(), action: text(), moreMessages: integer },
+  )
+  app.get<{ Params: { readonly seq: number } }>(
+    '/api/v1/records/:seq',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag: 'events',
+        summary: 'Get a journal record with the messages between its actors',
+        params: { seq: { ...integer, minimum: 1 } },
+        answers: { 200: detail },
+      }),
+    },
+    async (request, reply) => {
+      demandAll(readerOf(context, request), 'the journal records')
+      const gone = new AbortController()
+      reply.raw.once('close', () => gone.abort())
+      return control.record(request.params.seq, AbortSignal.any([gone.signal, closing]))
+    },
+  )
+}
+
+/** A number and two times tell nothing that a namespace keeps from anybody: every reader may ask. */
+function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const schema = routeSchema({
+    access: 'authenticated',
+    tag: 'events',
+    summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
+    query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
+    answers: {
+      200: object(
+        { seq: integer, at: time },
+        { until: { ...time, description: 'the time of the next record' } },
+      ),
+    },
+  })
+  app.get<{ Querystring: { readonly time?: string } }>('/api/v1/moment', { schema }, async request => {
+    const { time: asked } = request.query
+    const wallMs = asked === undefined ? undefined : Date.parse(asked)
+    if (Number.isNaN(wallMs))
+      throw new KonorError(
+        'KONOR_API_INVALID_REQUEST',
+        'time: expected a timestamp such as 2026-03-01T12:00:00Z',
+      )
+    return control.moment(wallMs)
+  })
+}
+
+const FILTERS = ['actor', 'resource', 'action', 'from', 'to'] as const
+
+export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    access: 'filtered',
+    tag: 'audit',
+    summary: 'List audit log entries, newest first',
+    query: pageQuery({
+      ...historyAtQuery,
+      actor: text('filter by caller, such as `key/ID`'),
+      resource: text('filter by resource, as an actor address'),
+      action: text(),
+      from: time,
+      to: time,
+    }),
+    answers: { 200: pageOf('Audit') },
+  })
+  app.get<{ Querystring: PageQuery & AuditFilter & { readonly at?: number } }>(
+    '/api/v1/audit',
+    { schema },
+    async request => {
+      const { query } = request
+      const reader = readerOf(context, request)
+      const given = FILTERS.flatMap(name => (query[name] === undefined ? [] : [[name, query[name]] as const]))
+      const page = historyRequest('audit', query)
+      return sealPage('audit', await guardedAudit(context.control, reader, page, Object.fromEntries(given)))
+    },
+  )
+}

@@ -1,0 +1,47 @@
+import type { FastifyInstance } from 'fastify'
+import { routeSchema } from '../schemas/route-schema.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { ERROR_CODES, errorPage, errorPageName } from '../../../core/contract/problem.ts'
+import { RAW_TYPE } from '../representations.ts'
+import { text } from '../../../core/manifest/json-schema.ts'
+
+export function openApiRoutes(app: FastifyInstance): void {
+  app.get(
+    '/api/v1/openapi.json',
+    {
+      schema: routeSchema({
+        access: 'authenticated',
+        tag: 'meta',
+        summary: 'Get this OpenAPI document',
+        answers: { 200: { type: 'object' } },
+      }),
+    },
+    async () => app.swagger(),
+  )
+}
+
+const MARKDOWN = 'text/markdown'
+
+/** The pages that the `type` of a problem refers to. They need no key: a refusal may be about that. */
+export function errorPageRoutes(app: FastifyInstance): void {
+  const schema = routeSchema({
+    access: 'public',
+    tag: 'meta',
+    summary: 'Get the documentation of an error code',
+    params: { page: text('an error code in lower case, with dashes') },
+    answers: { 200: text() },
+    produces: [MARKDOWN, RAW_TYPE],
+  })
+  app.get<{ Params: { readonly page: string } }>(
+    '/docs/reference/errors/:page',
+    { schema },
+    async ({ params, headers }, reply) => {
+      const code = ERROR_CODES.find(known => errorPageName(known) === params.page)
+      if (code === undefined)
+        throw new KonorError('KONOR_API_NOT_FOUND', `error page ${JSON.stringify(params.page)} not found`)
+      // A browser would save Markdown to a file, and shows plain text.
+      const type = headers.accept?.includes('text/html') === true ? RAW_TYPE : MARKDOWN
+      return reply.type(`${type}; charset=utf-8`).send(errorPage(code))
+    },
+  )
+}

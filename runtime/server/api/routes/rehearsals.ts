@@ -1,0 +1,237 @@
+import type { ServerResponse } from 'node:http'
+import type { FastifyInstance } from 'fastify'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import type { RehearsalRequest } from '../../../core/rehearsals/rehearsal-view.ts'
+import { FAULT_PROFILES, STRIKE_KINDS, STRIKES_MAX } from '../../../core/rehearsals/rehearsal-spec.ts'
+import type { Rehearsals } from '../../../core/rehearsals/rehearsals.ts'
+import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import {
+  EVENT_HEARTBEAT_MS,
+  EVENT_STALL_MS_MAX,
+  MANIFEST_BODY_BYTES_MAX,
+} from '../../../core/contract/rest-terms.ts'
+import { callerOf, clientOf } from '../authenticate.ts'
+import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
+import { negotiate } from '../representations.ts'
+import { routeSchema } from '../schemas/route-schema.ts'
+import { array, closed, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+
+interface StartBody extends RehearsalRequest {
+  readonly manifests: readonly ManifestSource[]
+}
+
+interface ById {
+  readonly Params: { readonly id: string }
+}
+
+const tag = 'rehearsals'
+const params = { id: text() }
+const share: Schema = { type: 'number', minimum: 0, maximum: 1 }
+const milliseconds: Schema = { type: 'integer', minimum: 0, maximum: 3_600_000 }
+
+const limits = closed(
+  {},
+  {
+    maxRollback: share,
+    maxPaused: share,
+    maxFailed: share,
+    maxBlast: share,
+    maxRejected: share,
+    maxTime: closed({ quantile: share, ms: { type: 'integer', minimum: 0 } }),
+  },
+)
+const strike = closed(
+  { kind: oneOf(...STRIKE_KINDS), atMs: milliseconds, forMs: milliseconds },
+  { node: text() },
+)
+const body = closed(
+  { manifests: array(closed({ file: text(), text: text() })) },
+  {
+    seeds: { type: 'integer', minimum: 1 },
+    seed: { type: 'integer', minimum: 0 },
+    faults: oneOf(...FAULT_PROFILES),
+    strikes: { ...array(strike), maxItems: STRIKES_MAX },
+    rejectShare: share,
+    slowP99Ms: milliseconds,
+    limits,
+  },
+)
+
+/** Rehearsals of this central: played beside its work, kept in memory. */
+export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
+  app.post<{ Body: StartBody }>(
+    '/api/v1/rehearsals',
+    {
+      bodyLimit: MANIFEST_BODY_BYTES_MAX,
+      config: { happensAgain: true, isPreview: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Rehearse manifests on a simulated copy of this cluster, without changing anything',
+        body,
+        answers: { 202: ref('Rehearsal') },
+      }),
+    },
+    async (request, reply) => {
+      const { manifests, ...wanted } = request.body
+      const started = await rehearsalsOf(context).start(manifests, wanted, callerOf(request).principal)
+      return reply.status(202).header('Location', `/api/v1/rehearsals/${started.id}`).send(started)
+    },
+  )
+
+  const list = object({
+    items: array(ref('Rehearsal')),
+    next: { type: 'null', description: 'always null, because the list has one page' },
+  })
+  app.get(
+    '/api/v1/rehearsals',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: "List the caller's recent rehearsals on this central, newest first",
+        answers: { 200: list },
+      }),
+    },
+    async request => ({
+      items: rehearsalsOf(context).list(callerOf(request).principal).map(withoutReport),
+      next: null,
+    }),
+  )
+
+  app.get<ById>(
+    '/api/v1/rehearsals/:id',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Get a rehearsal, with its report if it has finished',
+        params,
+        answers: { 200: ref('Rehearsal') },
+      }),
+    },
+    async request => rehearsalsOf(context).get(request.params.id, callerOf(request).principal),
+  )
+
+  app.delete<ById>(
+    '/api/v1/rehearsals/:id',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Cancel a rehearsal. The report covers the completed seeds',
+        params,
+        answers: { 200: ref('Rehearsal') },
+      }),
+    },
+    async request => rehearsalsOf(context).cancel(request.params.id, callerOf(request).principal),
+  )
+
+  progressRoute(app, context)
+}
+
+function progressRoute(app: FastifyInstance, context: ApiContext): void {
+  const { streams, closing, clock, logger } = context
+  const schema = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Stream the progress of a rehearsal (SSE). The final `ended` event contains the report',
+    params,
+    answers: {
+      200: text('`progress` messages and a final `ended` message, each with a `Rehearsal` in `data`'),
+    },
+    produces: [EVENT_STREAM],
+  })
+  app.get<ById>('/api/v1/rehearsals/:id/events', { schema, exposeHeadRoute: false }, (request, reply) => {
+    negotiate(request.headers.accept, [EVENT_STREAM])
+    const rehearsals = rehearsalsOf(context)
+    const { principal } = callerOf(request)
+    const { id } = rehearsals.get(request.params.id, principal)
+    const leave = streams.take(clientOf(request))
+    const gone = new AbortController()
+    const signal = AbortSignal.any([gone.signal, closing])
+    reply.raw.once('close', () => gone.abort())
+    reply.hijack()
+    const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
+    reply.raw.writeHead(200, headers as Record<string, string>)
+    streamRehearsal({ raw: reply.raw, rehearsals, id, principal, signal, clock })
+      .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'rehearsal progress stream failed'))
+      .finally(leave)
+  })
+}
+
+function rehearsalsOf({ rehearsals }: ApiContext): Rehearsals {
+  if (rehearsals !== undefined) return rehearsals
+  throw new KonorError('KONOR_REHEARSAL_UNAVAILABLE', 'this central was started without a simulator')
+}
+
+/** A list of reports with stories would be long, and each is one request away. */
+function withoutReport(view: ReturnType<Rehearsals['get']>) {
+  const { report: _, ...rest } = view
+  return rest
+}
+
+/** A reader hears of progress at most so often, however fast seeds are played. */
+const REHEARSAL_PROGRESS_MS = 250
+
+interface Stream {
+  readonly raw: ServerResponse
+  readonly rehearsals: Rehearsals
+  readonly id: string
+  readonly principal: string
+  readonly signal: AbortSignal
+  readonly clock: Clock
+}
+
+/**
+ * Writes where a rehearsal stands until it has ended or the reader leaves. Level-triggered: a slow reader
+ * misses steps in between, never the end; one that takes nothing for too long is let go.
+ */
+async function streamRehearsal({ raw, rehearsals, id, principal, signal, clock }: Stream): Promise<void> {
+  let moved: () => void = () => {}
+  let stirred: () => void = () => {}
+  const stopWatching = rehearsals.watch(id, () => moved())
+  const stir = (): void => stirred()
+  signal.addEventListener('abort', stir)
+  raw.on('drain', stir)
+  const pause = (ms: number, wakesWhenMoved: boolean): Promise<void> =>
+    new Promise(resolve => {
+      const cancel = clock.startTimer(ms, resolve)
+      stirred = () => {
+        cancel()
+        resolve()
+      }
+      moved = wakesWhenMoved ? stirred : () => {}
+    })
+  try {
+    for (let told = -1; !signal.aborted;) {
+      const view = rehearsals.get(id, principal)
+      if (raw.writableNeedDrain) {
+        await pause(EVENT_STALL_MS_MAX, false)
+        if (raw.writableNeedDrain && !signal.aborted) return void raw.destroy()
+      } else if (view.state !== 'running') {
+        raw.write(frame('ended', view))
+        return
+      } else {
+        raw.write(view.runs === told ? ': heartbeat\n\n' : frame('progress', view))
+        told = view.runs
+        await pause(REHEARSAL_PROGRESS_MS, false)
+        const now = rehearsals.get(id, principal)
+        const isNews = now.runs !== told || now.state !== 'running'
+        if (!isNews && !signal.aborted) await pause(EVENT_HEARTBEAT_MS, true)
+      }
+    }
+  } finally {
+    stopWatching()
+    signal.removeEventListener('abort', stir)
+    raw.end()
+  }
+}
+
+function frame(event: string, view: unknown): string {
+  return `event: ${event}\ndata: ${JSON.stringify(view)}\n\n`
+}

@@ -1,0 +1,335 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { RequestContext } from '../../../../actors/request/chart.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { StateReads } from '../../../core/contract/reads.ts'
+import type { EntryChange, RequestContent, RequestStep } from '../../../core/contract/writes.ts'
+import type { RequestView } from '../../../core/contract/request-views.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  closed,
+  digest,
+  mapOf,
+  nullable,
+  object,
+  ref,
+  text,
+} from '../../../core/manifest/json-schema.ts'
+import { pathSchema } from '../../../core/manifest/schemas.ts'
+import type { ApiContext } from '../api-context.ts'
+import { kept } from '../../../core/governance/reader.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
+import { callerOf, callerOfSecond } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { pageOf, sealing, startVersion } from '../schemas/components.ts'
+import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+interface Body {
+  readonly title?: string
+  readonly changes?: readonly (Pick<EntryChange, 'path'> & Partial<RequestContent['changes'][number]>)[]
+  readonly documents?: string | readonly CborValue[]
+  readonly submit?: boolean
+}
+
+interface ById {
+  readonly Params: { readonly id: string }
+}
+
+interface Said {
+  readonly reason?: string
+  readonly digest?: Digest
+}
+
+const tag = 'requests'
+const params = { id: text() }
+const reason = { ...text(), maxLength: 1_000 }
+/** Paths that one request may change by their keys. */
+const CHANGES_MAX = 100
+/** Manifests are asked for as they are applied. */
+const bodyLimit = MANIFEST_BODY_BYTES_MAX
+
+const body = closed(
+  {},
+  {
+    title: { ...text(), maxLength: 200 },
+    changes: {
+      ...array(
+        closed(
+          { path: pathSchema },
+          { set: mapOf(anyValue), remove: array(text()), from: startVersion, ...sealing },
+        ),
+      ),
+      maxItems: CHANGES_MAX,
+    },
+    documents: { anyOf: [text('manifests as YAML'), array({ type: 'object' })] },
+    submit: boolean,
+  },
+)
+
+/** Changes that others have to agree to: drafts, reviews, approvals, publishing. */
+export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { holdsValues: true })
+  const { control } = context
+
+  const create = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Create a change request. With `submit`, also submit it for review',
+    body,
+    answers: { 201: ref('Request') },
+  })
+  app.post<{ Body: Body }>('/api/v1/requests', { schema: create, bodyLimit }, async (request, reply) => {
+    const caller = callerOf(request)
+    const made = await control.createRequest(contentOf(request.body), caller)
+    const { submit } = request.body
+    const asked = submit === true ? control.stepRequest(made.id, 'submit', {}, callerOfSecond(caller)) : made
+    const found = await Promise.resolve(asked).catch((thrown: unknown) => {
+      throw keptAsDraft(thrown, made.id)
+    })
+    const { warnings } = made
+    const answer = warnings === undefined ? found : { ...found, warnings }
+    return reply.status(201).header('Location', `/api/v1/requests/${made.id}`).send(answer)
+  })
+
+  readRoutes(app, context)
+  editRoute(app, context)
+  stepRoutes(app, context)
+  publishRoute(app, context)
+}
+
+function readRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const answers = { 200: ref('Request') }
+  const list = routeSchema({
+    access: 'filtered',
+    tag,
+    summary:
+      'List your own change requests and those for resources that you may edit or publish, newest first',
+    query: pageQuery({ ...atQuery, state: text('filter by state') }),
+    answers: { 200: pageOf('Request') },
+  })
+  app.get<{ Querystring: PageQuery & { readonly state?: string; readonly at?: number } }>(
+    '/api/v1/requests',
+    { schema: list },
+    async (request, reply) => {
+      const { state, ...page } = request.query
+      const reader = readerOf(context, request)
+      const keep = ({ id }: RequestContext): boolean => !reader.isKept(requestAddress(id))
+      const filter = { ...(state === undefined ? {} : { state }), keep }
+      const reads = await readsAt(context, request, reply)
+      const found = await reads.requests(pageRequest('requests', page), filter)
+      const items = found.items.map(one => withHindrances(context, request, shownRequest(reader, one)))
+      return sealPage('requests', { ...found, items })
+    },
+  )
+
+  app.get<ById>(
+    '/api/v1/requests/:id',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Get a change request',
+        params,
+        query: query(atQuery),
+        answers,
+      }),
+    },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      return withHindrances(context, request, await lookedAt(context, request, request.params.id, reads))
+    },
+  )
+
+  const diff = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'Show what publishing the change request would change now',
+    params,
+    answers: { 200: ref('Diff') },
+  })
+  app.get<ById>(
+    '/api/v1/requests/:id/diff',
+    { config: { answeredBy: 'leader' }, schema: diff },
+    async request => {
+      await lookedAt(context, request, request.params.id)
+      const found = await control.requestDiff(request.params.id)
+      return shownRequestDiff(control, readerOf(context, request), found)
+    },
+  )
+}
+
+function editRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const edit = routeSchema({
+    access: 'command',
+    tag,
+    summary: 'Replace the content of a change request. This clears its approvals',
+    params,
+    body,
+    answers: { 200: ref('Request') },
+  })
+  app.put<ById & { Body: Body }>('/api/v1/requests/:id', { schema: edit, bodyLimit }, async request => {
+    const { id } = request.params
+    const caller = callerOf(request)
+    const found = await control.editRequest(id, contentOf(request.body), caller)
+    return request.body.submit === true && found.state !== 'pending-review'
+      ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
+      : found
+  })
+}
+
+const said = nullable(
+  closed({}, { reason, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
+)
+
+const STEPS: Readonly<Record<RequestStep, string>> = {
+  submit: 'Submit a change request for review. Central recompiles a stale request',
+  approve: 'Approve the plan of a change request. Authors cannot approve it',
+  reject: 'Reject a change request, with a reason',
+  withdraw: 'Withdraw a change request',
+}
+
+function stepRoutes(app: FastifyInstance, context: ApiContext): void {
+  for (const [step, summary] of Object.entries(STEPS))
+    app.post<ById & { Body: Said | null }>(
+      `/api/v1/requests/:id/${step}`,
+      {
+        schema: routeSchema({
+          access: 'filtered-command',
+          tag,
+          summary,
+          params,
+          body: said,
+          answers: { 200: ref('Request') },
+        }),
+      },
+      async request => {
+        const { id } = request.params
+        const taken = await context.control.stepRequest(
+          id,
+          step as RequestStep,
+          request.body ?? {},
+          callerOf(request),
+        )
+        return shownRequest(readerOf(context, request), taken)
+      },
+    )
+}
+
+function publishRoute(app: FastifyInstance, context: ApiContext): void {
+  const force = {
+    ...reason,
+    pattern: String.raw`\S`,
+    description: "an admin's reason for skipping approvals",
+  }
+  const schema = routeSchema({
+    access: 'filtered-command',
+    tag,
+    summary: 'Publish an approved change request as a job',
+    params,
+    body: nullable(closed({}, { reason, breakGlass: force })),
+    answers: { 200: ref('Request') },
+  })
+  app.post<ById & { Body: { readonly reason?: string; readonly breakGlass?: string } | null }>(
+    '/api/v1/requests/:id/publish',
+    { schema },
+    async request => {
+      // The refusal of an early publication would name the state of a hidden request.
+      await lookedAt(context, request, request.params.id)
+      return context.control.publishRequest(request.params.id, request.body ?? {}, callerOf(request))
+    },
+  )
+}
+
+export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const who = object(
+    {
+      name: text(),
+      kind: text(),
+      teams: array(text()),
+      roles: array(object({ path: text(), role: text() })),
+      elsewhere: text("the caller's role at paths outside any Namespace, or none"),
+    },
+    {
+      unless: text('why the caller may not change the resource in `about`'),
+      strictAccess: {
+        ...boolean,
+        description: 'true if only operators may access paths outside any Namespace',
+      },
+      warning: text("a warning about the caller's permissions"),
+    },
+  )
+  const schema = routeSchema({
+    access: 'filtered-command',
+    tag: 'keys',
+    summary: "Get the caller's identity and permissions",
+    query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
+    answers: { 200: who },
+  })
+  app.get<{ Querystring: { readonly about?: string } }>('/api/v1/whoami', { schema }, async request => {
+    const caller = callerOf(request)
+    const { about } = request.query
+    const reader = readerOf({ control }, request)
+    // A refusal names the paths of the group or node.
+    const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
+    const unless = isHidden ? kept(about).message : about && control.hindrance(caller.principal, about)
+    return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
+  })
+}
+
+function contentOf({ title, changes = [], documents = [] }: Body): RequestContent & { title?: string } {
+  const texts = typeof documents === 'string' ? [documents] : documents.map(one => JSON.stringify(one))
+  if (changes.length + texts.length === 0) throw invalid('expected `changes` or `documents`')
+  const twice = changes.find(({ path }, index) => changes.findIndex(one => one.path === path) !== index)
+  if (twice !== undefined) throw invalid(`duplicate path ${twice.path}: specify one change per path`)
+  return {
+    ...(title === undefined ? {} : { title }),
+    changes: changes.map(({ path, set = {}, remove = [], ...more }) => ({ path, set, remove, ...more })),
+    sources: texts.map((manifest, index) => ({ file: `request-${index + 1}.yaml`, text: manifest })),
+  }
+}
+
+/** Buttons say beforehand what central would refuse. */
+export function withHindrances(
+  { control }: ApiContext,
+  request: FastifyRequest,
+  found: RequestView,
+): RequestView {
+  const unless = control.stepHindrances(callerOf(request).principal, found.id)
+  return Object.keys(unless).length === 0 ? found : { ...found, unless }
+}
+
+async function lookedAt(
+  context: ApiContext,
+  request: FastifyRequest,
+  id: string,
+  reads: Pick<StateReads, 'request'> = context.control,
+): Promise<RequestView> {
+  const found = await reads.request(id)
+  const reader = readerOf(context, request)
+  if (reader.isKept(requestAddress(id)))
+    throw new KonorError(
+      'KONOR_ENGINE_DENIED',
+      `permission denied: to view request ${id}, you must be able to edit its resources or publish one of them`,
+    )
+  return shownRequest(reader, found)
+}
+
+/** A request that could not be submitted stays as a draft: its author should mend it, and not make another one. */
+function keptAsDraft(thrown: unknown, id: string): unknown {
+  if (!isKonorError(thrown)) return thrown
+  const { code, message, details, errors } = thrown
+  const told = `${message}. The request was saved as a draft: konor request show ${id}`
+  return new KonorError(code, told, { details, errors, cause: thrown })
+}
+
+function invalid(message: string): KonorError {
+  return new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+}

@@ -1,0 +1,121 @@
+import type { FastifyInstance } from 'fastify'
+import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { demandClusterWide } from '../guard-reads.ts'
+import { allRoutesHave } from '../route-facts.ts'
+import { callerOf } from '../authenticate.ts'
+import { routeSchema } from '../schemas/route-schema.ts'
+import {
+  array,
+  boolean,
+  integer,
+  nullable,
+  object,
+  ref,
+  text,
+  time,
+} from '../../../core/manifest/json-schema.ts'
+
+const tag = 'seal'
+
+const key = object({
+  id: text(),
+  createdAt: time,
+  isNewest: { ...boolean, description: 'true if central seals new values with this key' },
+  values: { ...integer, description: 'the number of values in use that are sealed with this key' },
+})
+
+/** The keys of sealed values. */
+export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  allRoutesHave(app, { answeredBy: 'leader' })
+  const status = object({
+    keys: array(key),
+    lost: { ...integer, description: 'the number of values in use that no available key can decrypt' },
+    behind: {
+      ...integer,
+      description: 'the number of ConfigSets and Namespaces that a renewal would re-encrypt',
+    },
+  })
+  app.get(
+    '/api/v1/seal',
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'List the keys for sealed values',
+        answers: { 200: status },
+      }),
+    },
+    async request => {
+      demandClusterWide(readerOf(context, request), 'the keys for sealed values')
+      return control.sealStatus()
+    },
+  )
+
+  app.post(
+    '/api/v1/seal/keys',
+    {
+      config: { happensAgain: true },
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary: 'Create a key, and use it to seal new values',
+        answers: { 201: key },
+      }),
+    },
+    async (request, reply) => reply.status(201).send(await control.addSealKey(callerOf(request))),
+  )
+
+  app.delete<{ Params: { readonly id: string } }>(
+    '/api/v1/seal/keys/:id',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary:
+          'Delete a key that no value in use needs. Historical values that it sealed become unreadable',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.removeSealKey(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+
+  renewalRoute(app, context)
+}
+
+function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const requests = {
+    ...array(text()),
+    description:
+      'open change requests with values under an older key, which a renewal skips. Returned only if no job was started',
+  }
+  const renewal = object(
+    {
+      job: nullable(ref('Job')),
+      skipped: array(object({ path: text(), reason: text() })),
+      left: {
+        ...integer,
+        description: 'the number of ConfigSets and Namespaces that remain for the next renewal',
+      },
+    },
+    { requests },
+  )
+  app.post(
+    '/api/v1/seal/renewal',
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag,
+        summary:
+          'Re-encrypt sealed values with the newest key, and seal the values that their schemas require',
+        answers: { 202: renewal },
+      }),
+    },
+    async (request, reply) => reply.status(202).send(await control.renewSeals(callerOf(request))),
+  )
+}

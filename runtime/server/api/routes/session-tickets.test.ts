@@ -1,0 +1,118 @@
+import test, { type ExecutionContext } from 'ava'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
+import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
+import { PageFile } from '../page-files.ts'
+import { EndedSessions } from '../sessions/ended-sessions.ts'
+import { Sessions, TICKET_MS } from '../sessions/sessions.ts'
+import { centralBeside, startTestApi } from '../start-test-api.test.kit.ts'
+
+interface SessionView {
+  readonly name: string
+  readonly role: string
+  readonly csrf: string
+  readonly from?: string
+}
+
+function post(url: string, path: string, headers: Record<string, string>, body: unknown = {}) {
+  const type = { 'content-type': 'application/json' }
+  const init = { method: 'POST', headers: { ...type, ...headers }, body: JSON.stringify(body) }
+  return fetch(`${url}/api/v1/session${path}`, init)
+}
+
+/** Two centrals of one cluster. Each hears at once what is over at the other. */
+async function startTwo(t: ExecutionContext) {
+  let aheadMs = 0
+  let isLed = true
+  const clock: Clock = {
+    monotonicMs: () => nodeClock.monotonicMs(),
+    wallMs: () => nodeClock.wallMs() + aheadMs,
+    startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
+  }
+  const [secret, ended] = [nodeRandom.bytes(32), new EndedSessions(clock)]
+  const centrals = { ...centralBeside(), leads: () => isLed }
+  const start = () => {
+    const sessions = new Sessions({ secret, clock, random: nodeRandom, ended })
+    return startTestApi(t, {}, clock, { sessions, centrals })
+  }
+  const [first, second] = [await start(), await start()]
+  return {
+    first,
+    second,
+    /** What a browser that showed a key at the first one sends from then on. */
+    async signIn(apiKey: string) {
+      const answer = await post(first.url, '', {}, { apiKey })
+      const { csrf } = (await answer.json()) as SessionView
+      return { cookie: answer.headers.get('set-cookie')?.split(';', 1)[0] ?? '', 'x-konor-csrf': csrf }
+    },
+    async ticketOf(headers: Record<string, string>): Promise<string> {
+      const answer = await post(first.url, '/tickets', headers)
+      t.is(answer.status, 201)
+      return ((await answer.json()) as { ticket: string }).ticket
+    },
+    goOn: (ticket: string) => post(second.url, '/continue', {}, { ticket }),
+    forward: (ms: number) => void (aheadMs += ms),
+    loseLeader: () => void (isLed = false),
+  }
+}
+
+test('a ticket goes on with a session at another central, once, also while nobody leads', async t => {
+  const { first, second, signIn, ticketOf, goOn, loseLeader } = await startTwo(t)
+  const reader = await signIn(READ_KEY)
+  loseLeader()
+  const ticket = await ticketOf(reader)
+  const came = await goOn(ticket)
+  const from = new URL(first.url).host
+  t.deepEqual(await came.json(), { name: 'reader', role: 'viewer', csrf: reader['x-konor-csrf'], from })
+  const cookie = came.headers.get('set-cookie')?.split(';', 1)[0] ?? ''
+  t.is((await fetch(`${second.url}/api/v1/groups`, { headers: { cookie } })).status, 200)
+  const again = await goOn(ticket)
+  t.is(again.status, 401)
+  t.is(again.headers.get('set-cookie'), null)
+})
+
+test('a ticket is good for a few minutes, and no longer than the session and the rights behind it', async t => {
+  const { first, second, signIn, ticketOf, goOn, forward } = await startTwo(t)
+  const one = await signIn(GOOD_KEY)
+  const [fresh, old] = [await ticketOf(one), await ticketOf(one)]
+  t.is((await goOn(fresh)).status, 200)
+  forward(TICKET_MS)
+  t.is((await goOn(old)).status, 401, 'it is too old')
+
+  const left = await ticketOf(one)
+  t.is((await fetch(`${first.url}/api/v1/session`, { method: 'DELETE', headers: one })).status, 204)
+  t.is((await goOn(left)).status, 401, 'who signed out is out')
+
+  const revoked = await ticketOf(await signIn(READ_KEY))
+  second.revoke(READ_KEY)
+  t.is((await goOn(revoked)).status, 401, 'its key is revoked')
+})
+
+test('only who is signed in gets a ticket; one that nobody gave lets nobody in, nor does a cookie', async t => {
+  const { first, signIn, goOn } = await startTwo(t)
+  t.is((await post(first.url, '/tickets', { 'x-api-key': GOOD_KEY })).status, 401)
+  const { cookie } = await signIn(GOOD_KEY)
+  t.is((await post(first.url, '/tickets', { cookie })).status, 403, 'another site cannot ask for one')
+  for (const made of ['', 'x', 'A'.repeat(200), cookie.slice(cookie.indexOf('=') + 1)])
+    t.is((await goOn(made)).status, 401)
+})
+
+test('a page may ask the other centrals whether they are there, and is another page when they change', async t => {
+  let urls = [
+    'http://konor-2:7600',
+    "http://x;script-src'unsafe-inline'",
+    'http://a b',
+    'https://[fd00::2]:7600',
+  ]
+  const centrals = { ...centralBeside(), urls: () => urls }
+  const pages = new Map([['index.html', new PageFile('index.html', Buffer.from('<!doctype html>'))]])
+  const { url } = await startTestApi(t, {}, nodeClock, { centrals, pages })
+  const page = await fetch(url)
+  const policy = page.headers.get('content-security-policy') ?? ''
+  t.regex(policy, /; connect-src 'self' http:\/\/konor-2:7600 https:\/\/\*:7600; worker-src/)
+  const headers = { 'if-none-match': page.headers.get('etag') ?? '' }
+  t.is((await fetch(url, { headers })).status, 304)
+  urls = [...urls, 'https://konor-3']
+  t.is((await fetch(url, { headers })).status, 200)
+})

@@ -1,0 +1,157 @@
+import test from 'ava'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
+import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
+import { EndedSessions } from '../sessions/ended-sessions.ts'
+import { PROLONG_AFTER_MS, SESSION_MS, Sessions } from '../sessions/sessions.ts'
+import { SIGN_IN_CODE_MS } from '../sessions/sign-in.ts'
+import { startTestApi } from '../start-test-api.test.kit.ts'
+
+const JSON_BODY = { 'content-type': 'application/json' }
+
+interface SessionView {
+  readonly name: string
+  readonly role: string
+  readonly csrf: string
+}
+
+/** A clock that goes on by `forward` alone; its timers are real. */
+function movedClock(): Clock & { forward(ms: number): void } {
+  let aheadMs = 0
+  return {
+    monotonicMs: () => nodeClock.monotonicMs() + aheadMs,
+    wallMs: () => nodeClock.wallMs() + aheadMs,
+    startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
+    forward: ms => void (aheadMs += ms),
+  }
+}
+
+function signIn(url: string, body: unknown): Promise<Response> {
+  return fetch(`${url}/api/v1/session`, { method: 'POST', headers: JSON_BODY, body: JSON.stringify(body) })
+}
+
+/** What a browser would send from then on. */
+function cookieOf(answer: Response): string {
+  return answer.headers.get('set-cookie')?.split(';', 1)[0] ?? ''
+}
+
+test('a key begins a session; its cookie is as good as the key, and writes need its token', async t => {
+  const { url, callers } = await startTestApi(t, { environment: { label: 'staging', colour: 'teal' } })
+  const answer = await signIn(url, { apiKey: GOOD_KEY })
+  const view = (await answer.json()) as SessionView
+  t.like(view, { name: 'test', role: 'admin', environment: { label: 'staging', colour: 'teal' } })
+  const set = answer.headers.get('set-cookie') ?? ''
+  t.regex(set, /; Path=\/; Max-Age=43200; HttpOnly; SameSite=Strict$/)
+  t.false(set.includes(GOOD_KEY))
+
+  const cookie = cookieOf(answer)
+  const as = (method: string, path: string, headers: Record<string, string> = {}) =>
+    fetch(`${url}${path}`, { method, headers: { cookie: `other=1; ${cookie}`, ...headers } })
+  t.deepEqual(await (await as('GET', '/api/v1/session')).json(), view)
+  t.is((await as('GET', '/api/v1/groups')).status, 200)
+  for (const headers of [{}, { 'x-konor-csrf': 'wrong' }] as Record<string, string>[]) {
+    const refused = await as('POST', '/api/v1/groups/payments/rollout/pause', headers)
+    t.is(refused.status, 403)
+    t.like(await refused.json(), { code: 'KONOR_API_CSRF' })
+  }
+  const csrf = { 'x-konor-csrf': view.csrf }
+  t.is((await as('POST', '/api/v1/groups/payments/rollout/pause', csrf)).status, 202)
+  t.is(callers.at(-1)?.principal, 'key/test')
+
+  t.is((await as('DELETE', '/api/v1/session')).status, 403)
+  const ended = await as('DELETE', '/api/v1/session', csrf)
+  t.is(ended.status, 204)
+  t.regex(ended.headers.get('set-cookie') ?? '', /^konor_[0-9a-f]{8}=; Path=\/; Max-Age=0;/)
+  t.is((await as('GET', '/api/v1/groups')).status, 401, 'a copy of the cookie is worth nothing either')
+})
+
+test('a key that may only read is a viewer; a revoked key ends its sessions and their streams at once', async t => {
+  const { url, revoke, publish } = await startTestApi(t)
+  const answer = await signIn(url, { apiKey: READ_KEY })
+  t.like(await answer.json(), { name: 'reader', role: 'viewer' })
+  const headers = { cookie: cookieOf(answer) }
+  const stream = await fetch(`${url}/api/v1/events`, { headers })
+  t.is(stream.status, 200)
+  revoke(READ_KEY)
+  publish('key.revoked', 'key/reader', {})
+  t.false((await stream.text()).includes('key.revoked'), 'the stream ends')
+  t.is((await fetch(`${url}/api/v1/groups`, { headers })).status, 401)
+})
+
+test('the events of a session end with it', async t => {
+  const clock = movedClock()
+  const { url, publish } = await startTestApi(t, {}, clock)
+  const headers = { cookie: cookieOf(await signIn(url, { apiKey: GOOD_KEY })) }
+  const stream = await fetch(`${url}/api/v1/events`, { headers, signal: AbortSignal.timeout(20_000) })
+  clock.forward(SESSION_MS)
+  publish('key.revoked', 'key/other', {})
+  await t.notThrowsAsync(stream.text())
+})
+
+test('a session lasts twelve hours from its last use', async t => {
+  const clock = movedClock()
+  const { url } = await startTestApi(t, {}, clock)
+  const first = cookieOf(await signIn(url, { apiKey: GOOD_KEY }))
+  const look = (cookie: string) => fetch(`${url}/api/v1/session`, { headers: { cookie } })
+  t.is((await look(first)).headers.get('set-cookie'), null)
+  clock.forward(SESSION_MS - PROLONG_AFTER_MS)
+  const prolonged = await look(first)
+  clock.forward(PROLONG_AFTER_MS)
+  t.is((await look(first)).status, 401)
+  t.is((await look(cookieOf(prolonged))).status, 200)
+})
+
+test('a code signs in once, for ten minutes', async t => {
+  const clock = movedClock()
+  const { url, send } = await startTestApi(t, {}, clock)
+  const code = async () => {
+    const answer = await send('POST', '/api/v1/session/codes')
+    t.is(answer.status, 201)
+    return ((await answer.json()) as { code: string }).code
+  }
+  const [used, old] = [await code(), await code()]
+  t.like(await (await signIn(url, { code: used })).json(), { name: 'test', role: 'admin' })
+  t.is((await signIn(url, { code: used })).status, 401)
+  clock.forward(SIGN_IN_CODE_MS)
+  t.is((await signIn(url, { code: old })).status, 401)
+})
+
+test('bad sign-ins are refused, counted, and tell nothing of what was sent', async t => {
+  const { url } = await startTestApi(t)
+  for (const body of [{}, { apiKey: GOOD_KEY, code: 'x' }, { apiKey: 5 }, { key: GOOD_KEY }])
+    t.is((await signIn(url, body)).status, 400)
+  const broken = `{"apiKey": ${GOOD_KEY}}`
+  const answer = await fetch(`${url}/api/v1/session`, { method: 'POST', headers: JSON_BODY, body: broken })
+  t.false((await answer.text()).includes('konor_te'))
+  t.is((await fetch(`${url}/api/v1/session`)).status, 401)
+  const statuses = await Promise.all(
+    Array.from({ length: 130 }, async () => (await signIn(url, { apiKey: 'wrong' })).status),
+  )
+  t.deepEqual(new Set(statuses), new Set([401, 429]))
+  t.is((await signIn(url, { apiKey: GOOD_KEY })).status, 200)
+})
+
+test('sessions and their ends outlive a restart; another cluster knows none of them', async t => {
+  const secret = nodeRandom.bytes(32)
+  let saved = ''
+  const start = () => {
+    const ended = new EndedSessions(nodeClock, saved, async text => void (saved = text))
+    const sessions = new Sessions({ secret, clock: nodeClock, random: nodeRandom, ended })
+    return startTestApi(t, {}, nodeClock, { sessions })
+  }
+  const before = await start()
+  const [kept, left] = [
+    await signIn(before.url, { apiKey: GOOD_KEY }),
+    await signIn(before.url, { apiKey: GOOD_KEY }),
+  ]
+  const { csrf } = (await left.json()) as SessionView
+  const leave = { cookie: cookieOf(left), 'x-konor-csrf': csrf }
+  t.is((await fetch(`${before.url}/api/v1/session`, { method: 'DELETE', headers: leave })).status, 204)
+  const [after, stranger] = [await start(), await startTestApi(t)]
+  const look = (url: string, answer: Response) =>
+    fetch(`${url}/api/v1/session`, { headers: { cookie: cookieOf(answer) } })
+  t.deepEqual(await (await look(after.url, kept)).json(), await kept.json())
+  t.is((await look(after.url, left)).status, 401)
+  t.is((await look(stranger.url, kept)).status, 401)
+})

@@ -1,0 +1,315 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import {
+  array,
+  closed,
+  object,
+  oneOf,
+  ref,
+  type Schema,
+  text,
+  time,
+} from '../../../core/manifest/json-schema.ts'
+import { apiKeyDigest } from '../../../core/contract/access-views.ts'
+import type { Admitted, Holder } from '../../../core/contract/caller.ts'
+import type { ApiContext } from '../api-context.ts'
+import { inNoTeam, vouchedFor } from '../authenticate.ts'
+import { routeSchema } from '../schemas/route-schema.ts'
+import {
+  clearSessionCookie,
+  type BrowserSession,
+  setSessionCookie,
+  setSignInCookie,
+} from '../sessions/sessions.ts'
+import { SignInCodes } from '../sessions/sign-in.ts'
+import { centralsOf } from './cluster.ts'
+
+/** What providers answer is a code and a state; some add more. */
+const RETURNED_LENGTH_MAX = 8_192
+
+interface SignInBody {
+  readonly apiKey?: string
+  readonly code?: string
+  readonly returned?: string
+}
+
+const tag = 'session'
+const environment = object({ label: text() }, { colour: text('a CSS color') })
+const answers = { 200: sessionSchema() }
+
+const signInBody = {
+  ...closed(
+    {},
+    {
+      apiKey: text(),
+      code: text('the code from the link that `konor ui` prints'),
+      returned: {
+        ...text("the query string of the identity provider's redirect"),
+        maxLength: RETURNED_LENGTH_MAX,
+      },
+    },
+  ),
+  minProperties: 1,
+  maxProperties: 1,
+}
+
+/** Signs browsers in: for a key, a code that stands for one, or the word of the identity provider they get a cookie. */
+export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control, sessions, clock, random } = context
+  const codes = new SignInCodes(clock, random)
+
+  const signInSchema = routeSchema({
+    access: 'public',
+    tag,
+    summary: 'Sign in a browser and set a session cookie',
+    body: signInBody,
+    answers,
+  })
+  app.post<{ Body: SignInBody }>(
+    '/api/v1/session',
+    { config: { needsNoJournal: true }, schema: signInSchema },
+    async (request, reply) => {
+      const { apiKey, code = '', returned } = request.body
+      if (returned !== undefined) return comeBack(app, context, request, reply, returned)
+      const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
+      const principal = holder && control.principalOf(holder)
+      if (holder === undefined || principal === undefined) {
+        const old = 'the sign-in link has expired or was already used: run `konor ui` for a new one'
+        return app.deny(request, reply, apiKey === undefined ? old : 'the API key is invalid')
+      }
+      return beginSession(context, request, reply, holder, principal)
+    },
+  )
+  providerRoutes(app, context)
+
+  const whoSchema = routeSchema({ access: 'authenticated', tag, summary: 'Get the current session', answers })
+  app.get(
+    '/api/v1/session',
+    { config: { needsNoJournal: true }, schema: whoSchema },
+    async (request, reply) => {
+      const { principal, session } = request
+      if (principal !== undefined && session !== undefined) return sessionView(context, principal, session)
+      return app.deny(
+        request,
+        reply,
+        'no session: POST an API key or a sign-in code to this route to start one',
+      )
+    },
+  )
+
+  const endSchema = routeSchema({ access: 'authenticated', tag, summary: 'Sign out', answers: { 204: null } })
+  app.delete(
+    '/api/v1/session',
+    { config: { answeredBy: 'each' }, schema: endSchema },
+    async (request, reply) => {
+      // First: also where the disk is full, this browser has signed out.
+      clearSessionCookie(sessions, request, reply)
+      if (request.session !== undefined) await sessions.end(request.session)
+      return reply.status(204).send()
+    },
+  )
+
+  const codeSchema = routeSchema({
+    access: 'authenticated',
+    tag,
+    summary: 'Create a single-use browser sign-in code for the caller, valid for 10 minutes',
+    answers: { 201: object({ code: text(), expiresAt: time }) },
+  })
+  app.post(
+    '/api/v1/session/codes',
+    { config: { needsNoJournal: true }, schema: codeSchema },
+    async (request: FastifyRequest, reply) => {
+      const { holder, principal } = request
+      if (holder === undefined || principal === undefined)
+        return app.deny(request, reply, 'an API key is required')
+      const { code, expiresInMs } = codes.create({ ...holder, locks: principal.locks ?? 0 })
+      const expiresAt = new Date(clock.wallMs() + expiresInMs).toISOString()
+      return reply.status(201).send({ code, expiresAt })
+    },
+  )
+}
+
+/** Signing in at the identity provider: where that is, and the way there. */
+function providerRoutes(app: FastifyInstance, { sessions, options: { identity } }: ApiContext): void {
+  const terminal = object(
+    {
+      issuer: text(),
+      clientId: text('the ID of the public OIDC client that `konor login` uses'),
+      scopes: array(text()),
+    },
+    { clientSecret: text('the secret of that client, if the provider requires one. It is not confidential') },
+  )
+  const askSchema = routeSchema({
+    access: 'public',
+    tag,
+    summary: 'Get the SSO identity provider, if one is configured',
+    answers: {
+      200: object({}, { provider: object({ name: text('the host name of the provider') }, { terminal }) }),
+    },
+  })
+  app.get('/api/v1/sign-in', { schema: askSchema }, async () =>
+    identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
+  )
+
+  const goSchema = routeSchema({
+    access: 'public',
+    tag,
+    summary:
+      "Start an SSO sign-in and return the provider's URL. Send the redirect's query to POST /api/v1/session",
+    body: closed({
+      returnTo: { ...text('the URL of the /sign-in page, as seen by the browser'), maxLength: 2_048 },
+    }),
+    answers: { 200: object({ url: text() }) },
+  })
+  app.post<{ Body: { readonly returnTo: string } }>(
+    '/api/v1/sign-in',
+    { schema: goSchema },
+    async (request, reply) => {
+      const { returnTo } = request.body
+      if (identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
+      // The provider only sends browsers to addresses that somebody registered there.
+      if (!URL.canParse(returnTo) || !/^https?:\/\/[^?#]+\/sign-in$/.test(returnTo))
+        throw new KonorError('KONOR_API_INVALID_REQUEST', 'returnTo: expected https://HOST/sign-in')
+      const { url, memory } = await identity.begin(returnTo)
+      setSignInCookie(sessions, memory, request, reply)
+      return { url }
+    },
+  )
+}
+
+/** Somebody comes back from the identity provider: to the browser that went there, and to no other. */
+async function comeBack(
+  app: FastifyInstance,
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  returned: string,
+) {
+  const { control, sessions, options } = context
+  if (options.identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
+  const memory = sessions.signIns.in(request.headers.cookie)
+  if (memory === undefined)
+    return app.deny(request, reply, 'the sign-in expired or was not started in this browser: sign in again')
+  const vouched = await vouchedFor(app, request, reply, options.identity.finish(returned, memory))
+  const principal = await control.meet(vouched)
+  if (principal === undefined) throw inNoTeam(vouched)
+  return beginSession(context, request, reply, { person: restOf(principal.principal as Address) }, principal)
+}
+
+const NO_PROVIDER = 'SSO is not configured: central was started without --oidc-issuer'
+
+function beginSession(
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  holder: Holder,
+  principal: Admitted,
+) {
+  const { sessions, logger } = context
+  const session = sessions.begin({ ...holder, locks: principal.locks ?? 0 })
+  setSessionCookie(sessions, session, request, reply)
+  const who = { by: principal.principal, traceId: request.traceId }
+  logger.info(who, 'signed in')
+  if (principal.warning !== undefined) logger.warn(who, principal.warning)
+  return sessionView(context, principal, session)
+}
+
+/** Of a sealed session with the longest name that a person may have. */
+const TICKET_LENGTH_MAX = 2_048
+
+/** How a page of the inspector goes on at another central when its own is gone. */
+export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control, sessions, logger } = context
+  const centrals = centralsOf(context)
+
+  const giveSchema = routeSchema({
+    access: 'authenticated',
+    tag,
+    summary:
+      'Create a failover ticket that continues this session on another central, and list those centrals',
+    answers: {
+      201: object({
+        ticket: text('a single-use ticket, valid for 3 minutes on any central of the cluster'),
+        centrals: array(ref('Central')),
+      }),
+    },
+  })
+  app.post(
+    '/api/v1/session/tickets',
+    { config: { answeredBy: 'each' }, schema: giveSchema },
+    async (request, reply) => {
+      const { session, host } = request
+      if (session === undefined) return app.deny(request, reply, 'tickets require a browser session')
+      return reply
+        .status(201)
+        .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
+    },
+  )
+
+  const takeSchema = routeSchema({
+    access: 'public',
+    tag,
+    summary: 'Redeem a failover ticket and set the same session cookie on this central',
+    body: closed({ ticket: { ...text(), maxLength: TICKET_LENGTH_MAX } }),
+    answers: {
+      200: sessionSchema({
+        from: text('the address that the browser used for the central that issued the ticket'),
+      }),
+    },
+  })
+  app.post<{ Body: { readonly ticket: string } }>(
+    '/api/v1/session/continue',
+    { config: { answeredBy: 'each' }, schema: takeSchema },
+    async (request, reply) => {
+      const ticket = sessions.tickets.open(request.body.ticket)
+      const principal = ticket && control.principalOf(ticket.session.holder)
+      if (ticket === undefined || principal === undefined)
+        return app.deny(request, reply, 'the ticket has expired or was already used: sign in again')
+      // Where the disk is full it is spent until this central starts again.
+      await sessions.tickets
+        .spend(ticket)
+        .catch((cause: unknown) =>
+          logger.warn({ err: cause }, 'could not persist a redeemed ticket; tracking it in memory only'),
+        )
+      const { session, from } = ticket
+      setSessionCookie(sessions, session, request, reply)
+      logger.info(
+        { by: principal.principal, from, traceId: request.traceId },
+        'resumed a session from another central',
+      )
+      return { ...sessionView(context, principal, session), from }
+    },
+  )
+}
+
+/** What a browser is told of its session. */
+const LOOKING =
+  'Central is in read-only recovery mode. Nodes and rollouts show their last recorded state, which may be out of date.'
+
+function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
+  return object(
+    {
+      name: text('the name of the API key or user'),
+      role: oneOf('admin', 'viewer'),
+      csrf: text('the value to send in `X-Konor-CSRF` with every write in this session'),
+      ...more,
+    },
+    { environment, warning: text("a warning about the caller's permissions or about this central") },
+  )
+}
+
+function sessionView(
+  { control, sessions, options }: Pick<ApiContext, 'control' | 'sessions' | 'options'>,
+  { principal, scopes, warning: own }: Admitted,
+  session: BrowserSession,
+) {
+  const warning = control.health().role === 'looking' ? LOOKING : own
+  return {
+    name: restOf(principal as Address),
+    role: scopes.includes('admin') ? 'admin' : 'viewer',
+    csrf: sessions.csrfOf(session),
+    ...(warning === undefined ? {} : { warning }),
+    ...(options.environment === undefined ? {} : { environment: options.environment }),
+  }
+}

@@ -1,0 +1,133 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import type { SourceView } from '../../../core/contract/source-views.ts'
+import { kept } from '../../../core/governance/reader.ts'
+import type { Reader } from '../../../core/governance/vocabulary.ts'
+import { boolean, object, oneOf, ref } from '../../../core/manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { demandedVersion } from '../representations.ts'
+import { pageOf } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+/** Anybody may send a webhook, and it is held in memory until it is checked. */
+const HOOK_BYTES_MAX = 5 * 1024 * 1024
+
+const tag = 'sources'
+const url = '/api/v1/sources'
+const params = nameParam
+/** Only the leader looks at sources. */
+const config = { answeredBy: 'leader' } as const
+
+/** The problems of a Source quote its documents. One without an owner can hold the documents of all teams. */
+export function maySeeSource(reader: Reader, { name, status }: SourceView): boolean {
+  return (
+    reader.sees(addressNamed('source', name)) &&
+    !status.documents.some(({ address }) => reader.isKept(address))
+  )
+}
+
+function shown(context: ApiContext, request: FastifyRequest, source: SourceView): SourceView {
+  if (maySeeSource(readerOf(context, request), source)) return source
+  throw kept(`all resources of source ${source.name}`)
+}
+
+export async function syncSource(context: ApiContext, request: FastifyRequest, name: string, prune: boolean) {
+  shown(context, request, context.control.source(name))
+  const { changes, source } = await context.control.syncSource(name, { prune }, callerOf(request))
+  return { changes, source: shown(context, request, source) }
+}
+
+export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const list = routeSchema({
+    access: 'filtered',
+    tag,
+    summary:
+      'List sources with their sync status. Includes only sources whose resources the caller can all view',
+    query: pageQuery(),
+    answers: { 200: pageOf('Source') },
+  })
+  app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request => {
+    const reader = readerOf(context, request)
+    const { items, next } = control.sources(pageRequest(tag, request.query))
+    return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
+  })
+  const one = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'Get a source',
+    params,
+    answers: { 200: ref('Source') },
+  })
+  app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
+    shown(context, request, control.source(request.params.name)),
+  )
+  const summary = 'Delete a source. Its resources remain and can be edited manually'
+  const remove = routeSchema({
+    access: 'command',
+    tag,
+    summary,
+    query: query(forceQuery),
+    params,
+    answers: jobAnswers,
+  })
+  app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
+    const version = demandedVersion(request.headers)
+    const job = await control.remove('source', request.params.name, version, callerOf(request))
+    return answerJob(context, request, reply, job)
+  })
+  const sync = routeSchema({
+    access: 'filtered-command',
+    tag,
+    summary:
+      'Sync a source now and wait for the result. `source.status.state` shows whether the sync was complete',
+    query: query({
+      prune: { ...boolean, description: 'prune resources even if most of the source was removed at once' },
+    }),
+    params,
+    answers: { 200: ref('Sync') },
+  })
+  app.post<ByName & { Querystring: { readonly prune?: boolean } }>(
+    `${url}/:name/sync`,
+    { schema: sync },
+    request => syncSource(context, request, request.params.name, request.query.prune === true),
+  )
+}
+
+export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): void {
+  // The signature is over the bytes as they came, whatever their type.
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
+  const answer = object({ outcome: oneOf('woken', 'other-branch') })
+  const schema = routeSchema({
+    access: 'public',
+    tag,
+    summary:
+      'Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature',
+    answers: { 200: answer },
+  })
+  app.post<{ Body: Buffer | undefined }>(
+    '/api/v1/hooks/git',
+    { schema, bodyLimit: HOOK_BYTES_MAX },
+    async (request, reply) => {
+      const outcome = await control.wakeSources({
+        headers: request.headers,
+        body: request.body ?? Buffer.alloc(0),
+      })
+      if (outcome !== 'unsigned') return { outcome }
+      return app.deny(
+        request,
+        reply,
+        'the webhook signature does not match the webhookSecretFile of any source',
+      )
+    },
+  )
+}

@@ -1,0 +1,77 @@
+import { join } from 'node:path'
+import type { AnomalyConfig } from '../../monitoring/health/anomalies/anomaly.ts'
+import type { FleetCounts } from '../../monitoring/health/health-fleet.ts'
+import type { Retention } from '../../monitoring/health/health-store.ts'
+import { openSqliteHealthStore } from '../../monitoring/health/sqlite/sqlite-health-store.ts'
+import type { Webhook } from '../../lib/webhook/webhook.ts'
+import type { Metrics } from '../api/metrics/create-metrics.ts'
+import type { Logger } from '../../lib/ports/logger.ts'
+import { type ClusterKeys, webhookSecret } from './keys/cluster-keys.ts'
+import type { Closers } from './compose-options.ts'
+import type { CentralAnalyticsOptions } from './open-analytics.ts'
+
+export interface AnalyticsSettings {
+  readonly retention?: Retention
+  readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
+  /** Of what namespaces send. */
+  readonly notices?: NonNullable<CentralAnalyticsOptions['notices']>
+  readonly people?: NonNullable<CentralAnalyticsOptions['people']>
+  /** Default: `ANOMALIES`. */
+  readonly anomalies?: AnomalyConfig
+}
+
+/** The analytics of a central with a disk and metrics: history in `analytics.db` of its data directory. */
+export async function centralAnalytics(
+  options: {
+    readonly dataDir: string
+    readonly logger: Logger
+    readonly analytics?: AnalyticsSettings
+  },
+  keys: ClusterKeys,
+  metrics: Metrics,
+  closers: Closers,
+): Promise<CentralAnalyticsOptions> {
+  const { dataDir, logger, analytics: { retention, ...settings } = {} } = options
+  const store = await openSqliteHealthStore({
+    file: join(dataDir, 'analytics.db'),
+    logger,
+    ...(retention === undefined ? {} : { retention }),
+    onBegunAnew: () => metrics.count('konor_analytics_damaged_total', {}),
+  })
+  closers.push(() => store.close())
+  const webhooks = settings.webhooks ?? (await withOwnSecret(dataDir, keys))
+  return {
+    ...settings,
+    webhooks,
+    store,
+    onAttempt: outcome => metrics.count('konor_alert_deliveries_total', { outcome }),
+    onLost() {
+      metrics.count('konor_analytics_buckets_lost_total', {})
+      metrics.count('konor_analytics_stretches_lost_total', {})
+    },
+    onStarted(fleet, analytics) {
+      let seen: FleetCounts = { heard: 0, refused: {}, overflown: 0 }
+      const stop = metrics.onScrape(() => {
+        const { counts } = fleet
+        metrics.count('konor_analytics_heartbeats_total', {}, counts.heard - seen.heard)
+        metrics.count('konor_analytics_overflown_total', {}, counts.overflown - seen.overflown)
+        for (const [reason, count] of Object.entries(counts.refused))
+          metrics.count('konor_analytics_refused_total', { reason }, count - (seen.refused[reason] ?? 0))
+        seen = counts
+        const byKind: Record<string, number> = {}
+        for (const { kind } of analytics.raised) byKind[kind] = (byKind[kind] ?? 0) + 1
+        metrics.resetGauge('konor_anomalies')
+        for (const [kind, count] of Object.entries(byKind)) metrics.set('konor_anomalies', { kind }, count)
+      })
+      return () => {
+        stop()
+        metrics.resetGauge('konor_anomalies')
+      }
+    },
+  }
+}
+
+async function withOwnSecret(dataDir: string, keys: ClusterKeys) {
+  const secret = await webhookSecret(dataDir, keys)
+  return { targets: [], secrets: () => [secret] }
+}

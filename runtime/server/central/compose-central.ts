@@ -1,0 +1,168 @@
+import { otherVersions } from '../../monitoring/health/other-versions.ts'
+import type { Control } from '../../core/contract/control.ts'
+import type { RunningLeader } from '../../core/leader/leader.ts'
+import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { AppsBoard, appsControl } from './apps/apps-board.ts'
+import type { Closers, ComposeOptions } from './compose-options.ts'
+import { Dispatcher, type DispatcherOptions } from './deployments/dispatcher.ts'
+import { deploymentConditions } from './deployments/deployment-conditions.ts'
+import { DriftWatch } from './deployments/drift-watch.ts'
+import { openHistory } from './history/open-history.ts'
+import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
+import type { LinkHostOptions } from './link-host/link-host-options.ts'
+import { ClusterGossip } from './membership/cluster-gossip.ts'
+import { gossipControl } from './membership/gossip-control.ts'
+import { rekeyedOf } from '../../core/leader/selection.ts'
+import { deriveBundleKey } from './membership/gossip-keys.ts'
+import { KeyRotation } from './membership/key-rotation.ts'
+import { openAnalytics } from './open-analytics.ts'
+import { openChecks } from './open-checks.ts'
+import { createReads } from './reads/create-reads.ts'
+import { followSources } from './sources/follow-sources.ts'
+import { sourcesBehind } from './sources/sources-behind.ts'
+import { type SharedLease, takeLead } from './take-lead.ts'
+import { createWrites } from './writes/create-writes.ts'
+import { createTokenMint } from './writes/token-mint.ts'
+
+export interface ComposedCentral {
+  readonly control: Control
+  readonly leader: RunningLeader
+  readonly links: LinkHost
+  readonly linkAddress: string
+  readonly gossip: ClusterGossip | undefined
+}
+
+/**
+ * All of a central but its doors for people: folds the journal, claims the next epoch in it, and opens the links. It
+ * meets the world through what it is given alone, so that the simulator runs the very same. What it opened is in
+ * `closers`, also when it throws.
+ */
+export async function composeCentral(options: ComposeOptions, closers: Closers): Promise<ComposedCentral> {
+  return composeLeader(options, await openKernel(options.journal, options.logger), closers)
+}
+
+/**
+ * As `composeCentral`, on a journal that is folded already. With `shared` its log has other writers: the claim is
+ * worth what the log says of it (`KONOR_JOURNAL_CONFLICT`: another was faster, and the kernel is as it was), and the
+ * lease is held until the last of `closers` ran.
+ */
+export async function composeLeader(
+  options: ComposeOptions,
+  opened: OpenedKernel,
+  closers: Closers,
+  shared?: SharedLease,
+): Promise<ComposedCentral> {
+  const { journal, keys, clock, random, logger, version, kinds = KINDS } = options
+  const analytics = openAnalytics(options)
+  const checks = openChecks(options, analytics.store)
+  closers.push(() => checks.close())
+  const { sink, postingFor } = analytics
+  const leadership = await takeLead({ options, opened, checks, postingFor, closers, shared })
+  const { leader, clusterId, member, boundMs } = leadership
+  const history = openHistory(options, leadership)
+  const gossip =
+    member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
+  if (gossip !== undefined) closers.push(() => gossip.stop())
+  const board = new AppsBoard({ clock, view: () => leader.view })
+  const runners = history.lookingControl ? undefined : openRunners({ leader, clock, random, logger }, closers)
+  const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
+    sink,
+    onMeasured: checks.onMeasured,
+    apps: board,
+    runners,
+    gate: history.gate,
+  })
+  closers.push(() => links.stop())
+  const rotation =
+    gossip && new KeyRotation({ leader, gossip, linked: () => links.keyStages(), clock, logger })
+  if (rotation !== undefined) closers.push(() => rotation.stop())
+  const linkAddress = options.advertise ?? links.address
+  const folded = { leader, kernel: opened.kernel, journal, clock, evaluator: options.evaluator }
+  const reads = createReads({
+    ...folded,
+    clusterId,
+    version,
+    kinds,
+    ...(options.healthChecks === undefined ? {} : { healthChecks: options.healthChecks }),
+  })
+  const context = {
+    leader: options.leaderForPeople?.(leader) ?? leader,
+    clock,
+    random,
+    tokens: tokenMintOf(options, leader, clusterId, linkAddress),
+    isLinked: (node: string) => links.connected(node),
+    kinds,
+    reads,
+    runners,
+    ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
+  }
+  const writes = createWrites(context)
+  const parts = { leader, links, linkAddress, gossip }
+  if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
+  const sources = followSources(context, options, closers)
+  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...deploymentConditions(clock)]
+  const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
+  closers.push(() => health.stop())
+  const control: Control = {
+    ...reads,
+    ...writes,
+    ...health.reads,
+    testAlerts: health.testAlerts,
+    ...history.reads,
+    ...sources,
+    ...gossipControl({ leader, gossip, rotation }),
+    ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
+  }
+  return { ...parts, control }
+}
+
+function openRunners(options: DispatcherOptions, closers: Closers): Dispatcher {
+  const runners = new Dispatcher(options)
+  const watch = new DriftWatch({ ...options, runners })
+  closers.push(() => {
+    watch.stop()
+    runners.stop()
+  })
+  return runners
+}
+
+function tokenMintOf(
+  { keys, addressesFor }: ComposeOptions,
+  leader: RunningLeader,
+  cluster: string,
+  linkAddress: string,
+) {
+  return createTokenMint({
+    secret: keys.tokenSecret,
+    cluster,
+    publicKey: keys.keyPair.publicKey,
+    address: () => addressesFor?.(linkAddress) ?? linkAddress,
+    bundleKey: group => deriveBundleKey(keys.tokenSecret, group, rekeyedOf(leader.view, group)),
+  })
+}
+
+function openLinks(
+  { keys, transport, link, advertise, addressesFor, clock, random, logger, faults }: ComposeOptions,
+  leader: RunningLeader,
+  clusterId: string,
+  membership: ClusterGossip | undefined,
+  accusesAfterMs: number,
+  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'gate'>,
+): Promise<LinkHost> {
+  return createLinkHost({
+    leader,
+    transport,
+    keyPair: keys.keyPair,
+    clusterId,
+    clock,
+    random,
+    logger,
+    faults,
+    ...(membership === undefined ? {} : { membership }),
+    ...heard,
+    centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
+    seals: leader.seals,
+    options: { listen: link, accusesAfterMs },
+  })
+}

@@ -1,0 +1,28 @@
+import type { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { manifest, playedPlatform } from './played-platform.test.kit.ts'
+
+/** A commit alone, a conflict, an apply that gives way, Argo CD and a deletion, for the golden journal. */
+export async function tellDeliveries(engine: TestEngine): Promise<void> {
+  const ends: (() => unknown)[] = []
+  const t = { teardown: (end: () => unknown) => void ends.push(end) }
+  const { apply, retry, remove, steer, stall } = await playedPlatform(t, engine, ['kubernetes'], true)
+  const offer = (argocd: boolean): string => {
+    const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd } }]
+    return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })
+  }
+  const web = (chosen: object, version = 1): string =>
+    manifest('Deployment', { path: '/git/web' }, { uses: 'web', version, with: chosen })
+  await apply(manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true }))
+  await apply(offer(false) + web({}))
+  await apply(web({ fail: 'conflict' }))
+  await retry('/git/web')
+  await apply(offer(true))
+  await apply(web({ size: 2 }, 2))
+  const goOn = stall('/git/web')
+  await steer('promote', '/git/web')
+  await apply(web({ size: 2, count: 2 }, 2))
+  await goOn()
+  await remove('/git/web')
+  await steer('promote', '/git/web')
+  for (const end of ends) await end()
+}

@@ -1,0 +1,78 @@
+import test from 'ava'
+import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { manifest, playedPlatform, thing } from './played-platform.test.kit.ts'
+
+const namespace = (path: string, quota?: object, more: object = {}): string =>
+  manifest('Namespace', { path }, { approvals: 0, quota, ...more })
+
+test('of 50 orders at once with room for 5, five go through', async t => {
+  const { engine, apply, settle, world, reads } = await playedPlatform(t)
+  await apply(namespace('/shop', { thing: 5 }))
+  const orders = Array.from({ length: 50 }, (_, at) => engine.apply(thing(`/shop/db-${at}`), {}, FIRST))
+  const refused = (await Promise.allSettled(orders)).flatMap(one =>
+    one.status === 'rejected' ? [one.reason] : [],
+  )
+  await settle()
+  t.is(world.size, 5)
+  t.is(refused.length, 45)
+  t.like(refused[0], { code: 'KONOR_ENGINE_QUOTA' })
+  t.regex(String(refused[0]), /thing 5 of 5 \(\/shop\/db-0, /)
+  t.deepEqual(reads.quota('/shop').limits, [{ of: 'thing', max: 5, used: 5 }])
+})
+
+test('room is given back when the engine says gone, and not before', async t => {
+  const { apply, remove, steer } = await playedPlatform(t)
+  await apply(namespace('/shop', { deployments: 1 }) + thing('/shop/a'))
+  await remove('/shop/a')
+  await t.throwsAsync(apply(thing('/shop/b')), { code: 'KONOR_ENGINE_QUOTA' })
+  await steer('promote', '/shop/a')
+  await t.notThrowsAsync(apply(thing('/shop/b')))
+})
+
+test('a job fits as a whole or not at all, also under a quota that it declares itself', async t => {
+  const { apply, stack } = await playedPlatform(t)
+  await t.throwsAsync(apply(namespace('/shop', { deployments: 1 }) + thing('/shop/a') + thing('/shop/b')), {
+    message: /no room for 2 more: deployments 0 of 1$/,
+  })
+  t.is(stack('/shop/a'), undefined)
+})
+
+test('above a lowered quota what exists can be changed, and cannot become an offer that has no room', async t => {
+  const { apply } = await playedPlatform(t)
+  await apply(
+    manifest('Offer', { name: 'dear' }, { engines: [{ script: '/dear', runners: 'runners' }] }) +
+      thing('/shop/a') +
+      thing('/shop/b', { fail: 'plan' }),
+  )
+  await apply(namespace('/shop', { deployments: 1, dear: 0 }))
+  await t.notThrowsAsync(apply(thing('/shop/a', { note: 1 })))
+  await t.throwsAsync(apply(thing('/shop/b', {}, { uses: 'dear' })), { message: /dear 0 of 0/ })
+})
+
+test('the admins of a namespace get past its quota neither by changing it nor by a namespace below', async t => {
+  const { apply, member } = await playedPlatform(t)
+  const roles = { roles: { admin: ['shop'] } }
+  await apply(
+    manifest('Team', { name: 'shop' }, { members: [] }) + namespace('/shop', { deployments: 0 }, roles),
+  )
+  const admin = await member('ana', 'shop')
+  for (const quota of [{ deployments: 9 }, undefined])
+    await t.throwsAsync(apply(namespace('/shop', quota, roles), admin), {
+      message: /may not change the quota/,
+    })
+  await apply(namespace('/shop/own', { deployments: 9 }, { ...roles, inherit: false }), admin)
+  await t.throwsAsync(apply(thing('/shop/own/a'), admin), { message: /the quota of \/shop has no room/ })
+})
+
+test('neither a wrong path nor a label of their own leads people past quotas and rules', async t => {
+  const { apply, member } = await playedPlatform(t)
+  const rule = manifest('Rule', { path: '/rule' }, { expression: 'true', message: 'No.' })
+  const own = (labels: object) =>
+    manifest('Namespace', { path: '/prod/shop', labels }, { roles: { admin: ['everyone'] } })
+  await apply(rule + namespace('/prod', undefined, { rules: ['/rule'] }) + own({}))
+  const admin = await member('ana')
+  await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no Namespace/ })
+  await t.throwsAsync(apply(own({ env: 'dev' }), admin), {
+    message: /^rules depend on the labels of \/prod\/shop/,
+  })
+})

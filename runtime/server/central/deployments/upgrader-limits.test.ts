@@ -1,0 +1,110 @@
+import test from 'ava'
+import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { upgradeWrites } from '../writes/upgrade-writes.ts'
+import { manifest, output, thing } from './played-platform.test.kit.ts'
+import { db, dbOffer, playedUpgrades } from './played-upgrades.test.kit.ts'
+
+const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
+
+test('production does not take the place of a staging that cannot be upgraded', async t => {
+  const { apply, pass, world, on, upgrade, steerUpgrade } = await playedUpgrades(t, {
+    waves: [{ where: { env: 'staging' } }, '100%'],
+  })
+  const production = ['/a', '/b']
+  await apply(manifest('Deployment', { path: '/s', labels: { env: 'staging' } }, { uses: 'db' }))
+  await apply(db('/a') + db('/b'))
+  world.set('/s', { release: 'by hand' })
+  // The first upgrade finds the drift, and the second knows of it from the start.
+  for (const release of [2, 3]) {
+    await apply(dbOffer({ release }))
+    t.like(upgrade(), { version: release, wave: 1, needsPerson: true })
+    await pass(24)
+    t.deepEqual(on(1, production), production)
+  }
+  await steerUpgrade('promote')
+  await pass(1)
+  await pass(1)
+  t.deepEqual([on(3, production), upgrade().state], [production, 'incomplete'])
+})
+
+test('a further wave waits for its calendar', async t => {
+  const freezes = [{ from: '2000-01-01', to: '2100-01-01' }]
+  const { apply, pass, on, upgrade } = await playedUpgrades(t, { waves: [1, '100%'], freezes })
+  await apply(db('/a') + db('/b'))
+  await apply(dbOffer({ release: 2 }))
+  await pass(24)
+  t.regex(upgrade().reason, /waiting for the calendar/)
+  t.is(on(2, ['/a', '/b']).length, 1)
+})
+
+test('the person who asked for an upgrade cannot approve it, and the author of the deployment can', async t => {
+  const { apply, member, steer, steerUpgrade, on, remove, retry, world } = await playedUpgrades(
+    t,
+    ALL_AT_ONCE,
+  )
+  const [sam, dana] = [await member('sam', 'shop'), await member('dana', 'shop')]
+  await apply(manifest('Team', { name: 'shop' }, { members: ['shop-lead'] }))
+  await apply(dbOffer({ release: 2 }, { owner: 'shop' }))
+  await apply(manifest('Namespace', { path: '/shop' }, { roles: { publisher: ['shop'] } }))
+  await apply(db('/shop/a'), sam)
+  await steer('promote', '/shop/a', dana)
+  const own = { code: 'KONOR_REQUEST_OWN' }
+
+  await apply(dbOffer({ release: 3 }, { owner: 'shop', upgrade: { policy: 'waves' } }), dana)
+  await t.throwsAsync(steer('promote', '/shop/a', dana), own)
+  await steer('promote', '/shop/a', sam)
+  t.deepEqual(on(3, ['/shop/a']), ['/shop/a'])
+
+  world.set('/shop/a', { release: 'by hand' })
+  await retry('/shop/a')
+  await t.throwsAsync(steer('promote', '/shop/a', sam), own, 'a repair is of its author again')
+  await steer('promote', '/shop/a', dana)
+
+  await steerUpgrade('undo', sam)
+  await t.throwsAsync(steer('promote', '/shop/a', sam), own)
+  await steer('promote', '/shop/a', dana)
+
+  await remove('/shop/a', dana)
+  await t.throwsAsync(steer('promote', '/shop/a', dana), own)
+})
+
+test('a retry right after an abort takes the open order over, and takes it back when it fails', async t => {
+  const { apply, engine, settle, steer, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+  await apply(db('/a'))
+  await apply(dbOffer({ release: 2, size: 2, fail: 'apply' }))
+  for (const action of ['pause', 'abort', 'retry'] as const)
+    await upgradeWrites(engine).steerUpgrade('db', action, FIRST)
+  await settle()
+  await steer('promote', '/a')
+  t.like(upgrade(), { number: 2, state: 'undone' })
+  t.is(condition('/a')?.state, 'ready')
+})
+
+test('an order behind a broken deployment is said to wait for a person, up and back', async t => {
+  const { apply, upgrade, steerUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  await apply(
+    thing('/net', { id: 1 }) + db('/a', { id: output('/net#id') }) + db('/b', { id: output('/a#id') }),
+  )
+  await apply(thing('/net', { id: 1, fail: 'apply' }))
+  await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, lookEvery: 'never' }))
+  t.like(upgrade(), { state: 'rolling', needsPerson: true, counts: { upgrading: 0 } })
+  await steerUpgrade('abort')
+  t.like(upgrade(), { state: 'returning', needsPerson: true })
+  await apply(thing('/net', { id: 1 }))
+  t.is(upgrade().state, 'undone')
+})
+
+test('upgrades that have ended leave no run of their policy behind, and no turn of what is gone', async t => {
+  const { apply, pass, engine, forget, upgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const runsOfGroups = engine.leader.view.count('policy-run')
+  await apply(db('/a'))
+  for (const defaults of [{ release: 2 }, { fail: 'plan' }, { size: 2 }]) {
+    await apply(dbOffer(defaults))
+    await pass(1)
+  }
+  await forget('/a')
+  await pass(1)
+  t.regex(upgrade().reason, /none has been verified/)
+  const { view } = engine.leader
+  t.deepEqual([upgrade().number, view.count('policy-run'), view.count('turn')], [3, runsOfGroups, 0])
+})

@@ -1,0 +1,104 @@
+import { contextAt } from '../../core/kernel/actor-record.ts'
+import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Control } from '../../core/contract/control.ts'
+import type { Leader } from '../../core/leader/leader.ts'
+import type { Kernel } from '../../core/kernel/kernel.ts'
+import type { ComposeOptions } from './compose-options.ts'
+import { gossipControl } from './membership/gossip-control.ts'
+import { createAnalyticsReads } from './reads/analytics-reads.ts'
+import { createReads } from './reads/create-reads.ts'
+import { createMemoryHealthStore } from '../../monitoring/health/memory-health-store.ts'
+import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
+import { principalOfVouched } from './reads/key-reads.ts'
+import type { ControlWrites } from '../../core/contract/writes.ts'
+import { isNews } from './writes/person-writes.ts'
+import { sourceReads } from './sources/source-views.ts'
+
+/**
+ * What a central that follows answers: reads from what it has folded, which may lag behind the leader; everything that
+ * would write, and plans, which must be made from the newest state, with the follower's refusal.
+ */
+export function followerControl(
+  follower: Leader & { refusal(): KonorError },
+  kernel: Kernel,
+  options: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
+): Control {
+  const { journal, clock, version, healthChecks, evaluator } = options
+  const reads = createReads({
+    leader: follower,
+    kernel,
+    journal,
+    clock,
+    version,
+    evaluator,
+    ...(healthChecks === undefined ? {} : { healthChecks }),
+    // The cluster may be born while this central follows.
+    get clusterId() {
+      return contextAt(follower.view, CLUSTER)?.id ?? ''
+    },
+  })
+  const fleet = new HealthFleet(clock)
+  const health = createAnalyticsReads({ leader: follower, fleet, store: createMemoryHealthStore(), clock })
+  const refuseNow = (): never => {
+    throw follower.refusal()
+  }
+  const refuse = async (): Promise<never> => refuseNow()
+  const writes: ControlWrites = {
+    ...refusedWrites(refuse),
+    meet: async vouched =>
+      isNews(follower.view, vouched) ? refuse() : principalOfVouched(follower.view, vouched),
+  }
+  const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
+  const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
+  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
+  const own = { ...reads, ...health, ...gossip, ...sourceReads(follower) }
+  return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
+}
+
+function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'> {
+  return {
+    apply: refuse,
+    dryRun: refuse,
+    preview: refuse,
+    checkPolicies: refuse,
+    changeEntries: refuse,
+    reveal: refuse,
+    sealStatus: refuse,
+    addSealKey: refuse,
+    removeSealKey: refuse,
+    renewSeals: refuse,
+    remove: refuse,
+    rollout: refuse,
+    keepRunning: refuse,
+    undoTarget: refuse,
+    rollback: refuse,
+    cancelJob: refuse,
+    retryJob: refuse,
+    steerDeployment: refuse,
+    steerUpgrade: refuse,
+    validateOrders: refuse,
+    forgetDeployment: refuse,
+    pullState: refuse,
+    pushState: refuse,
+    createToken: refuse,
+    revokeToken: refuse,
+    createApiKey: refuse,
+    revokeApiKey: refuse,
+    allowPerson: refuse,
+    rotateFirstKey: refuse,
+    createRequest: refuse,
+    editRequest: refuse,
+    stepRequest: refuse,
+    publishRequest: refuse,
+    requestDiff: refuse,
+    drainNode: refuse,
+    undrainNode: refuse,
+    forgetProcess: refuse,
+    removeNode: refuse,
+    freeze: refuse,
+    thaw: refuse,
+    announce: refuse,
+    barrier: refuse,
+  }
+}

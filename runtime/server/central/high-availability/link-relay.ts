@@ -1,0 +1,114 @@
+import { once } from 'node:events'
+import { connect, createServer, type Server, type Socket } from 'node:net'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import {
+  formatLinkAddress,
+  type LinkServer,
+  type LinkTransport,
+  type ListenOptions,
+  parseLinkAddress,
+} from '../../../network/links/link.ts'
+
+/** As many as a leader takes. */
+const CONNECTIONS_MAX = 20_000
+const CONNECT_TIMEOUT_MS = 3_000
+
+/**
+ * The link port of a central that follows: what agents send there is passed on to the leader, byte for byte. All
+ * centrals of a cluster prove the same key, so an agent sees its central, and the relay sees nothing. While this
+ * central leads, the port is the leader's own.
+ */
+export class LinkRelay {
+  readonly #leaderLink: () => string | undefined
+  readonly #sockets = new Set<Socket>()
+  #address: string
+  #server: Server | undefined
+
+  private constructor(address: string, leaderLink: () => string | undefined) {
+    this.#address = address
+    this.#leaderLink = leaderLink
+  }
+
+  /** @param leaderLink Where the leader takes links now; undefined while nobody leads. */
+  static async open(address: string, leaderLink: () => string | undefined): Promise<LinkRelay> {
+    const relay = new LinkRelay(address, leaderLink)
+    await relay.#listen()
+    return relay
+  }
+
+  /** What was bound; it stays the same when the role changes. */
+  get address(): string {
+    return this.#address
+  }
+
+  /** A transport whose listener takes the port for as long as it listens. */
+  lending(transport: LinkTransport): LinkTransport {
+    return { dial: options => transport.dial(options), listen: options => this.#lend(transport, options) }
+  }
+
+  async close(): Promise<void> {
+    const server = this.#server
+    this.#server = undefined
+    if (server === undefined) return
+    const closed = once(server, 'close')
+    server.close()
+    for (const socket of this.#sockets) socket.destroy()
+    await closed
+  }
+
+  async #lend(transport: LinkTransport, options: ListenOptions): Promise<LinkServer> {
+    await this.close()
+    const reopen = (): Promise<void> => this.#listen()
+    try {
+      const server = await transport.listen({ ...options, address: this.#address })
+      return {
+        address: server.address,
+        get connections() {
+          return server.connections
+        },
+        close: () => server.close().then(reopen),
+      }
+    } catch (cause) {
+      await reopen()
+      throw cause
+    }
+  }
+
+  async #listen(): Promise<void> {
+    const { host, port } = parseLinkAddress(this.#address)
+    const server = createServer({ allowHalfOpen: true }, socket => this.#accept(socket))
+    server.maxConnections = CONNECTIONS_MAX
+    server.listen({ host, port })
+    try {
+      await once(server, 'listening')
+    } catch (cause) {
+      throw new KonorError('KONOR_LINK_LISTEN', `cannot listen for links at ${this.#address}`, { cause })
+    }
+    server.on('error', () => {})
+    const bound = server.address()
+    if (bound !== null && typeof bound === 'object')
+      this.#address = formatLinkAddress({ host: bound.address, port: bound.port })
+    this.#server = server
+  }
+
+  #accept(agent: Socket): void {
+    this.#keep(agent)
+    const address = this.#leaderLink()
+    // The agent tries again, here or elsewhere.
+    if (address === undefined || address === this.#address) return void agent.destroy()
+    const leader = connect({ ...parseLinkAddress(address), allowHalfOpen: true })
+    this.#keep(leader)
+    leader.setTimeout(CONNECT_TIMEOUT_MS, () => leader.destroy())
+    leader.once('connect', () => leader.setTimeout(0))
+    agent.pipe(leader).pipe(agent)
+    agent.once('close', () => leader.destroy())
+    leader.once('close', () => agent.destroy())
+  }
+
+  #keep(socket: Socket): void {
+    this.#sockets.add(socket)
+    socket.setNoDelay(true)
+    socket.on('error', () => socket.destroy())
+    socket.once('close', () => this.#sockets.delete(socket))
+  }
+}

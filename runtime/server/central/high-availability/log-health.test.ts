@@ -1,0 +1,36 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import test from 'ava'
+import { createMetrics } from '../../api/metrics/create-metrics.ts'
+import { natsSizeBytes } from '../../../journal/jetstream/log-storage.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { silentLogger } from '../../../lib/ports/logger.ts'
+import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
+import { StorageWatch } from './log-health.ts'
+
+test('storage that runs low is warned of once, and until there is clearly room again', async t => {
+  const [clock, metrics] = [new VirtualClock(), createMetrics('test')]
+  const warnings: string[] = []
+  const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) }
+  let usedBytes: number | undefined
+  const read = async () =>
+    usedBytes === undefined ? undefined : [{ of: 'server', usedBytes, maxBytes: 100 } as const]
+  const watch = new StorageWatch({ read, clock, logger, metrics })
+  const alerts: (number | undefined)[] = []
+  for (usedBytes of [undefined, 50, 80, undefined, 72, 80, 60]) {
+    clock.step()
+    await nextTurn()
+    alerts.push(watch.condition.look({} as StateView)?.length)
+  }
+  t.deepEqual(alerts, [undefined, 0, 1, 1, 1, 1, 0])
+  t.is(warnings.length, 1)
+  t.regex(warnings[0] ?? '', /running low.*80 %/)
+  t.regex(await metrics.text(), /^konor_log_storage_bytes\{of="server"\} 60$/m)
+  watch.stop()
+  t.is(clock.pending, 0)
+})
+
+test('a size means what it means to NATS', t => {
+  t.deepEqual(['7', '2K', '2KB', '3G', '3GiB'].map(natsSizeBytes), [7, 2_000, 2_048, 3e9, 3 * 2 ** 30])
+  for (const text of ['0', '-1', '1.5GB', '50 GB', 'much'])
+    t.throws(() => natsSizeBytes(text), { code: 'KONOR_CLI_USAGE' })
+})

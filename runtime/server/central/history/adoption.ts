@@ -1,0 +1,106 @@
+import type { JobInput } from '../../../../actors/job/context.ts'
+import { groupAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { inputOf } from '../../../core/leader/input-of.ts'
+import type { Leader, Prepared } from '../../../core/leader/leader.ts'
+import { plainJob } from '../../../core/leader/prepare-apply.ts'
+import { type AdoptBody, isBeyond, isNews, type Signed } from '../../../core/leader/commands/adopt.ts'
+import { isDone } from '../../../core/kernel/actor-record.ts'
+import { verifyCommitted } from '../../../network/links/committed-proof.ts'
+import type { GroupRun } from '../../../network/links/protocol.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import type { Random } from '../../../lib/ports/random.ts'
+import type { Surveyed } from '../link-host/survey.ts'
+import { newId } from '../writes/writes-context.ts'
+
+const SYSTEM = {
+  principal: 'system',
+  scopes: ['system'],
+  message: 'takeover: roll out the committed revision from the restored data',
+}
+
+/** What signatures of this cluster's centrals are checked against. */
+export interface Signer {
+  readonly clusterId: string
+  readonly publicKey: Uint8Array
+}
+
+export interface AdoptionOptions extends Signer {
+  readonly leader: Leader
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** What a node says was committed, where a central has signed that: one node's word must not reach all the others. */
+export function signedOf({ clusterId, publicKey }: Signer, { group, proof }: GroupRun): Signed | undefined {
+  if (proof === undefined) return undefined
+  const { signature, timeline, epoch, revision, digest, sizeBytes } = proof
+  const signed = { timeline, revision, digest, sizeBytes }
+  return verifyCommitted(publicKey, { cluster: clusterId, group, epoch, ...signed }, signature)
+    ? signed
+    : undefined
+}
+
+/**
+ * Takes what nodes run into the journal before they are welcomed, so that nothing changes on them without a rollout.
+ */
+export class Adoption {
+  readonly #options: AdoptionOptions
+  /** One node of a group at a time: the others then find its bundle adopted, and need not send theirs. */
+  readonly #turns = new Map<string, Promise<unknown>>()
+
+  constructor(options: AdoptionOptions) {
+    this.#options = options
+  }
+
+  /** Resolves to the groups of the node that this journal knows nothing of. */
+  async adopt(node: string, surveyed: Surveyed): Promise<readonly string[]> {
+    const { view } = this.#options.leader
+    const unknown: string[] = []
+    for (const run of surveyed.runs) {
+      const group = view.get(groupAddress(run.group))
+      if (view.get(subscriptionAddress(run.group, node)) !== undefined)
+        await this.#inTurn(run.group, () => this.#adoptRun(node, run, surveyed))
+      else if (group === undefined || !isDone(group)) unknown.push(run.group)
+    }
+    return unknown
+  }
+
+  async #inTurn(group: string, work: () => Promise<void>): Promise<void> {
+    const mine = (this.#turns.get(group) ?? Promise.resolve()).then(work, work)
+    this.#turns.set(group, mine)
+    await mine.finally(() => this.#turns.get(group) === mine && this.#turns.delete(group))
+  }
+
+  async #adoptRun(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
+    const { leader, clock, random, logger } = this.#options
+    const { group, highest } = run
+    if (run.proof === undefined || !isNews(leader.view, group, run.proof)) return
+    const signed = signedOf(this.#options, run)
+    if (signed === undefined)
+      return logger.warn({ node, group }, 'a node reported a revision without a valid signature from central')
+    const record = (job?: JobInput, blobs: Prepared['blobs'] = []) => {
+      const body = { group, node, signed, highest, ...(job && { job }) } satisfies AdoptBody
+      return leader.submit(() => ({ input: inputOf(SYSTEM, 'adopt', body), blobs }))
+    }
+    if (!isBeyond(leader.view, group, signed)) return void (await record())
+    const bytes = await fetch(signed).catch((cause: unknown) => {
+      if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
+      logger.warn(
+        { node, group, revision: signed.revision },
+        'a node reported a revision that it does not have',
+      )
+    })
+    if (bytes === undefined) return
+    const asked = { id: newId(clock, random), caller: SYSTEM, action: 'group.adopt', options: {} }
+    const job = plainJob(asked, 'apply', [group], [`group/${group}`])
+    const { body: isAdopted } = await record(job, [{ digest: signed.digest, bytes }])
+    if (isAdopted === true)
+      logger.warn(
+        { group, node, revision: signed.revision, job: asked.id },
+        "nodes run a revision that the restored data lacks; rolling out the restored content with the group's policy",
+      )
+  }
+}

@@ -1,0 +1,90 @@
+import type { AlertWords } from '../../../../actors/alert/chart.ts'
+import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import { isSameClaim } from '../../../../actors/vocabulary/history.ts'
+import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import type { MetCentral } from '../../../network/links/protocol.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import { claimsOf } from '../../../core/leader/own-history.ts'
+
+/** Agents meet a second central only while they look for their own: a meeting stays an alert for so long. */
+export const MET_ALERT_MS = 60 * 60_000
+/** An agent that is turned away comes again within seconds. One that stays away for so long has found its central. */
+export const STRAY_ALERT_MS = 5 * 60_000
+const MET_KEPT_MAX = 16
+const NODES_NAMED_MAX = 5
+
+export interface SecondCentralsOptions {
+  readonly leader: Pick<Leader, 'view'>
+  readonly clock: Clock
+  readonly logger: Logger
+  /** More than half of the nodes follow another central: the history that goes on is not this one. Called once. */
+  onOutrun(alert: AlertWords): void
+}
+
+/** What a central learns from agents of other centrals with its key: the alert `second-central`. */
+export class SecondCentrals implements Condition {
+  readonly kind = 'second-central'
+  readonly whyOver = 'no node has reported the second central recently, but it may still be running'
+  readonly #options: SecondCentralsOptions
+  readonly #startedMs: number
+  /** Nodes that follow another central, with when each came last. */
+  readonly #strays = new Map<string, number>()
+  readonly #met = new Map<string, { readonly finding: Finding; readonly atMs: number }>()
+  #isOutrun = false
+
+  constructor(options: SecondCentralsOptions) {
+    this.#options = options
+    this.#startedMs = options.clock.monotonicMs()
+  }
+
+  followsAnother(node: string): void {
+    const { leader, clock, logger, onOutrun } = this.#options
+    if (this.#strays.size === 0)
+      logger.error({ node }, 'rejected a node that follows a second central of this cluster')
+    this.#strays.set(node, clock.monotonicMs())
+    const nodes = leader.view.count('node') - leader.view.ended('node').length
+    if (this.#isOutrun || 2 * this.#strays.size <= nodes) return
+    this.#isOutrun = true
+    for (const finding of this.#ofStrays()) onOutrun({ kind: this.kind, ...finding })
+  }
+
+  followsThis(node: string, met: MetCentral | undefined): void {
+    const { leader, clock, logger } = this.#options
+    this.#strays.delete(node)
+    // One of this journal's own leaderships: this central before it took over, or a deposed one of several.
+    if (met === undefined || claimsOf(leader.view).some(claim => isSameClaim(claim, met.claim))) return
+    const { address, isLooking } = met
+    if (!this.#met.has(address)) {
+      if (this.#met.size >= MET_KEPT_MAX) return
+      logger.error({ node, address, isLooking }, 'a node reported a second central of this cluster')
+    }
+    const what = isLooking ? 'which is in recovery mode' : 'which has a different history'
+    const finding = {
+      subject: `central/${address}`,
+      summary: `node ${node} found a second central of this cluster at ${address}, ${what}. The node stayed with this central. Stop the other central, or move it to an address that agents do not use`,
+      evidence: { node, address, looking: isLooking, at: isoTime(clock.wallMs()) },
+    }
+    this.#met.set(address, { finding, atMs: clock.monotonicMs() })
+  }
+
+  look(): readonly Finding[] | undefined {
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const [node, atMs] of this.#strays) if (nowMs - atMs > STRAY_ALERT_MS) this.#strays.delete(node)
+    for (const [address, { atMs }] of this.#met) if (nowMs - atMs > MET_ALERT_MS) this.#met.delete(address)
+    const findings = [...this.#ofStrays(), ...[...this.#met.values()].map(({ finding }) => finding)]
+    // What an earlier leader heard is not known here.
+    return findings.length === 0 && nowMs - this.#startedMs < STRAY_ALERT_MS ? undefined : findings
+  }
+
+  #ofStrays(): readonly Required<Finding>[] {
+    const count = this.#strays.size
+    if (count === 0) return []
+    const nodes = [...this.#strays.keys()].sort().slice(0, NODES_NAMED_MAX)
+    const named = `${nodes.join(', ')}${count > nodes.length ? ` and ${count - nodes.length} more` : ''}`
+    const summary = `a second central of this cluster has sent commands to ${named}, so this central rejects those nodes. Stop the central that is a copy. If the nodes followed the copy, start the original once with konor up --take-over`
+    return [{ subject: CLUSTER, severity: 'critical', summary, evidence: { nodes, count } }]
+  }
+}

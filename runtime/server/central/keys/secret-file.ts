@@ -1,0 +1,47 @@
+import { readFileSync } from 'node:fs'
+import { link, mkdir, mkdtemp, open, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
+import { syncDirectory } from '../../../journal/sync-directory.ts'
+
+/** Undefined for a file that is not there. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */
+export function readIfThere(file: string): Uint8Array | undefined {
+  try {
+    return readFileSync(file)
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw unreadableFile(`cannot read ${file}`, cause)
+  }
+}
+
+/** Temp file, sync, rename, sync of the directory: after a crash the file is whole or absent. */
+export async function writeSecret(directory: string, name: string, content: Uint8Array): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  const temporary = join(directory, `.${name}.new`)
+  const handle = await open(temporary, 'w', 0o600)
+  try {
+    await handle.writeFile(content)
+    await handle.sync()
+  } finally {
+    await handle.close()
+  }
+  await rename(temporary, join(directory, name))
+  await syncDirectory(directory)
+}
+
+/** As `writeSecret`, but what somebody else wrote there meanwhile stays. */
+export async function writeFirstSecret(directory: string, name: string, content: Uint8Array): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  const own = await mkdtemp(join(directory, `.${name}.`))
+  const [from, to] = [join(own, name), join(directory, name)]
+  try {
+    await writeSecret(own, name, content)
+    await link(from, to).catch((cause: NodeJS.ErrnoException) => {
+      // Some storage that is shared has no links.
+      if (cause.code !== 'EEXIST') return rename(from, to)
+    })
+    await syncDirectory(directory)
+  } finally {
+    await rm(own, { recursive: true })
+  }
+}

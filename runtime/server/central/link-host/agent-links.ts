@@ -1,0 +1,353 @@
+import { kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { CLUSTER, identityAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
+import type { OnMeasured } from '../../../monitoring/checks/measured-store.ts'
+import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { createBlobServer } from '../../../network/links/blob-transfer.ts'
+import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
+import type { Link } from '../../../network/links/link.ts'
+import { LINK_CENTRALS_MAX } from '../../../network/links/message-bounds.ts'
+import type { CentralMessage } from '../../../network/links/protocol.ts'
+import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
+import type { Faults } from '../../../lib/ports/fault-points.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
+import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
+import type { LinkMembership } from '../membership/link-membership.ts'
+import { ChunkGate } from './chunk-gate.ts'
+import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
+import {
+  type AppsListener,
+  CONNECTIONS_MAX,
+  HANDSHAKE_TIMEOUT_MS,
+  HELLO_TIMEOUT_MS,
+  LINK_ANSWER_MS,
+  type LinkHostOptions,
+  type LinkHostStats,
+  type RunnersListener,
+  SWEEP_INTERVAL_MS,
+} from './link-host-options.ts'
+import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
+import { type ObservedTime, observedTimeFor } from './observed-time.ts'
+import { RedeemGate } from './redeem-gate.ts'
+import { type SessionHost, tellGroups } from './session-host.ts'
+import { AgentSession } from './session.ts'
+import type { HistoryGate } from './survey.ts'
+
+/** Agents that were welcomed together shall not all speak together: each gets a heartbeat up to so much shorter. */
+const HEARTBEAT_JITTER_FRACTION = 0.1
+
+/** All links of one host: which are open, which speak for a node, and the one timer that looks at them. */
+class AgentLinks implements SessionHost<AgentSession> {
+  readonly leader: Leader
+  readonly clusterId: string
+  readonly gate: HistoryGate
+  readonly logger: Logger
+  readonly faults: Faults
+  readonly membership: LinkMembership | undefined
+  readonly sink: HeartbeatSink | undefined
+  readonly onMeasured: OnMeasured | undefined
+  readonly apps: AppsListener | undefined
+  readonly runners: RunnersListener | undefined
+  readonly seals: Seals | undefined
+  readonly clock: Clock
+  readonly time: ObservedTime
+  readonly feed: DesireFeed
+  readonly redeems: RedeemGate
+  readonly chunks: ChunkGate
+  readonly counters = { refused: 0, reports: 0 }
+  readonly #options: LinkHostOptions
+  /** Every open link, the oldest first, with its place in the order of opening. */
+  readonly #sessions = new Map<AgentSession, number>()
+  /** Links whose agent has not said `hello` yet. */
+  readonly #greeting = new Set<AgentSession>()
+  readonly #welcomed = new Map<string, AgentSession>()
+  /** What each agent said of its start. */
+  readonly #runs = new WeakMap<AgentSession, string>()
+  /** Which centrals each agent was told of. */
+  readonly #toldCentrals = new WeakMap<AgentSession, string>()
+  readonly #heartbeatMs: number
+  #opened = 0
+  #liveness: LivenessMonitor | undefined
+  #cancelSweep: CancelTimer = () => {}
+  #unsubscribe: readonly ((() => void) | undefined)[] = []
+  #stopped = false
+
+  constructor(options: LinkHostOptions) {
+    const { leader, clock, logger, faults } = options
+    this.#options = options
+    this.leader = leader
+    this.clusterId = options.clusterId
+    this.gate = options.gate
+    this.clock = clock
+    this.logger = logger
+    this.faults = faults
+    this.membership = options.membership
+    this.sink = options.sink
+    this.onMeasured = options.onMeasured
+    this.apps = options.apps
+    this.runners = options.runners
+    this.seals = options.seals
+    this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
+    this.time = observedTimeFor(clock, this.#heartbeatMs)
+    const proofs = createCommittedProofs(options.clusterId, options.keyPair.secretKey)
+    this.feed = new DesireFeed({ leader, proofs, faults, logger, tellGroups: one => tellGroups(this, one) })
+    this.redeems = new RedeemGate(clock)
+    const blobs = createBlobServer({
+      getBlob: digest => leader.getBlob(digest),
+      onError: (error, digest) => logger.error({ err: error, digest }, 'a blob could not be read'),
+    })
+    this.chunks = new ChunkGate(blobs, clock)
+  }
+
+  get stats(): LinkHostStats {
+    return {
+      links: this.#sessions.size,
+      connected: this.#welcomed.size,
+      desires: this.feed.sent,
+      disputed: this.#liveness?.disputed ?? 0,
+      ...this.counters,
+    }
+  }
+
+  /** Begins to look: the doors are open now, and what is not heard from here on counts. */
+  start(): void {
+    const { leader, clock, logger, membership, options } = this.#options
+    if (this.gate.closed !== undefined) return this.#sweepLater()
+    const heartbeatMs = this.#heartbeatMs
+    const { suspectAfterMs = SUSPECT_AFTER_MS, offlineAfterMs = OFFLINE_AFTER_MS } = options
+    const liveness = createLivenessMonitor({
+      leader,
+      clock,
+      logger,
+      time: this.time,
+      links: () => this.#welcomed.values(),
+      linkOf: node => this.#welcomed.get(node),
+      isReturning: node => membership?.isReturning(node) ?? false,
+      heartbeatMs,
+      suspectAfterMs,
+      offlineAfterMs,
+      suspectsAtOnce: this.gate.hasTakenOver,
+      accusesAfterMs: Math.max(
+        linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
+        options.accusesAfterMs ?? 0,
+      ),
+    })
+    this.#liveness = liveness
+    this.#unsubscribe = [
+      leader.onFolded(folded => this.#folded(folded)),
+      membership?.watch((node, sighting) => liveness.sighted(node, sighting)),
+      membership?.onMoved(() => this.#tellGossip()),
+    ]
+    this.#sweepLater()
+  }
+
+  stop(): void {
+    this.#stopped = true
+    this.#cancelSweep()
+    for (const unsubscribe of this.#unsubscribe) unsubscribe?.()
+    this.#liveness?.stop()
+  }
+
+  isLinked(node: string): boolean {
+    return this.#welcomed.has(node)
+  }
+
+  /** False when the node has no link now. */
+  tell(node: string, message: CentralMessage): boolean {
+    const session = this.#welcomed.get(node)
+    session?.tell(message)
+    return session !== undefined
+  }
+
+  /** Which keys of gossip each linked node has said to hold; 0 for one that said nothing of it. */
+  keyStages(): ReadonlyMap<string, number> {
+    return new Map([...this.#welcomed].map(([node, session]) => [node, session.keyStage]))
+  }
+
+  opened(link: Link): AgentSession {
+    const session = new AgentSession(link, this)
+    this.#sessions.set(session, ++this.#opened)
+    this.#greeting.add(session)
+    void link.closed.then(() => this.#closed(session))
+    return session
+  }
+
+  heartbeatMsOfOne(): number {
+    const jitter = HEARTBEAT_JITTER_FRACTION * this.#options.random.fraction()
+    return Math.ceil(this.#heartbeatMs * (1 - jitter))
+  }
+
+  async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {
+    if (run !== undefined) this.#runs.set(session, run)
+    const older = this.#welcomed.get(node)
+    // An agent that comes back after a lost link need not wait.
+    if (older === undefined || this.#isSameAgent(older, session)) return false
+    const askedAtMs = this.time.nowMs()
+    older.probe()
+    await new Promise<void>(resolve => {
+      const cancel = this.clock.startTimer(LINK_ANSWER_MS, resolve)
+      void older.link.closed.then(() => {
+        cancel()
+        resolve()
+      })
+    })
+    // Of an agent that has moved a link is left that ends or is silent.
+    return this.#welcomed.get(node) === older && older.heardAtMs > askedAtMs
+  }
+
+  /** Of an older agent only the host is known, and behind a relay or a swarm many have the same one. */
+  #isSameAgent(one: AgentSession, other: AgentSession): boolean {
+    const [run, otherRun] = [this.#runs.get(one), this.#runs.get(other)]
+    const isOther = run !== undefined && otherRun !== undefined && run !== otherRun
+    // A machine that was cloned with its memory says the same from another host.
+    return !isOther && one.remoteHost === other.remoteHost
+  }
+
+  admit(session: AgentSession, node: string): boolean {
+    const older = this.#welcomed.get(node)
+    if (older !== undefined && this.#openedAs(older) > this.#openedAs(session)) {
+      session.refuse('KONOR_LINK_REPLACED', 'this node already has a newer link')
+      return false
+    }
+    this.#greeting.delete(session)
+    this.#welcomed.set(node, session)
+    session.node = node
+    if (older !== undefined) {
+      this.feed.remove(older)
+      older.refuse('KONOR_LINK_REPLACED', 'a newer link from this node replaced this link')
+    }
+    this.#liveness?.up(node)
+    return true
+  }
+
+  left(session: AgentSession): void {
+    if (this.#forget(session)) this.#liveness?.left(session.node)
+  }
+
+  #closed(session: AgentSession): void {
+    session.end()
+    this.#sessions.delete(session)
+    this.#greeting.delete(session)
+    if (this.#forget(session)) this.#liveness?.down(session.node, session.heardAtMs)
+  }
+
+  /** False when the session did not speak for its node any more. */
+  #forget(session: AgentSession): boolean {
+    this.feed.remove(session)
+    if (this.#stopped || this.#welcomed.get(session.node) !== session) return false
+    this.#welcomed.delete(session.node)
+    return true
+  }
+
+  #openedAs(session: AgentSession): number {
+    return this.#sessions.get(session) ?? 0
+  }
+
+  #folded({ changed }: Folded): void {
+    this.feed.note(changed)
+    let identityGone = false
+    for (const address of changed) {
+      const kind = kindOf(address)
+      if (kind === 'node') this.#liveness?.noted(restOf(address))
+      else if (kind === 'identity') identityGone ||= this.leader.view.get(address) === undefined
+    }
+    // After the desires of this moment: a removed node first hears that its groups are not its own any more.
+    if (identityGone) queueMicrotask(() => this.#refuseRevoked())
+  }
+
+  #refuseRevoked(): void {
+    for (const session of this.#welcomed.values())
+      if (this.leader.view.get(identityAddress(session.key)) === undefined)
+        session.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'this node was removed')
+  }
+
+  #tellGossip(): void {
+    const { membership } = this
+    if (membership === undefined) return
+    membership.packParcels(node => this.#welcomed.has(node))
+    const invitation = membership.invitation()
+    for (const [node, session] of this.#welcomed) {
+      const gossip = { ...invitation, ...membership.postFor(node) }
+      session.tellGossip(encodeCentralMessage({ t: 'gossip', gossip }), membership.keyStage)
+    }
+  }
+
+  #tellCentrals(): void {
+    const announced = contextAt(this.leader.view, CLUSTER)?.announced ?? []
+    const addresses = new Set([...announced, ...(this.#options.centrals?.()?.split(',') ?? [])])
+    if (addresses.size === 0) return
+    const centrals = [...addresses].slice(0, LINK_CENTRALS_MAX).join()
+    for (const session of this.#welcomed.values()) {
+      if (this.#toldCentrals.get(session) === centrals) continue
+      this.#toldCentrals.set(session, centrals)
+      session.tell({ t: 'centrals', addresses: centrals.split(',').toSorted() })
+    }
+  }
+
+  #sweepLater(): void {
+    const { clock } = this.#options
+    const dueMs = clock.monotonicMs() + SWEEP_INTERVAL_MS
+    this.#cancelSweep = clock.startTimer(SWEEP_INTERVAL_MS, () => {
+      this.time.fired(dueMs)
+      this.#sweep()
+      this.#sweepLater()
+    })
+  }
+
+  #sweep(): void {
+    const nowMs = this.time.nowMs()
+    for (const session of this.#greeting)
+      if (!session.isHeld && nowMs - session.waitsSinceMs >= HELLO_TIMEOUT_MS)
+        session.refuse('KONOR_LINK_NO_HELLO', 'timed out waiting for hello')
+    for (const session of this.#sessions.keys()) session.swept()
+    this.feed.retry()
+    this.#tellCentrals()
+    this.#liveness?.sweep()
+  }
+}
+
+export interface LinkHost {
+  /** Where it really listens. */
+  readonly address: string
+  readonly stats: LinkHostStats
+  /** Whether the node has a welcomed link now. */
+  connected(node: string): boolean
+  /** False when the node has no link now. */
+  tell(node: string, message: CentralMessage): boolean
+  /** Number of the gossip keys that each linked node has said to hold. */
+  keyStages(): ReadonlyMap<string, number>
+  /** Closes every link, accusing nobody. */
+  stop(): Promise<void>
+}
+
+/**
+ * Opens central to agents: listens, joins and welcomes them, keeps them told what is desired, records what they report,
+ * serves their blobs, and journals the liveness of nodes. Throws `KONOR_LINK_LISTEN` when the address cannot be bound.
+ */
+export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost> {
+  const links = new AgentLinks(options)
+  const server = await options.transport.listen({
+    address: options.options.listen,
+    keyPair: options.keyPair,
+    connectionsMax: options.options.connectionsMax ?? CONNECTIONS_MAX,
+    handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
+    onLink: link => links.opened(link),
+    onError: error => options.logger.warn({ err: error }, 'could not accept a connection'),
+  })
+  links.start()
+  return {
+    address: server.address,
+    get stats() {
+      return links.stats
+    },
+    connected: node => links.isLinked(node),
+    tell: (node, message) => links.tell(node, message),
+    keyStages: () => links.keyStages(),
+    async stop() {
+      links.stop()
+      await server.close()
+    },
+  }
+}

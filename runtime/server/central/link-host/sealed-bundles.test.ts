@@ -1,0 +1,68 @@
+import test from 'ava'
+import { manifests } from '../../../core/governance/central.test.kit.ts'
+import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
+import { isSealed, partsOf } from '../../../lib/sealing/sealed-value.ts'
+import { openValue } from '../../../lib/sealing/value-key.ts'
+import { type TestAgent, TestHost } from './link-host.test.kit.ts'
+
+const DECLARED = manifests(
+  'ConfigSet /shop { entries: { limit: 1 } }',
+  'ConfigSet /bank { entries: { limit: 1 } }',
+  'Group shop { sets: [/shop], policy: eventual }',
+  'Group bank { sets: [/bank], policy: eventual }',
+)
+const SEALED = manifests(
+  'Schema /schemas/all { schema: { properties: { password: { x-confman-encrypted: true } } } }',
+  'Namespace /shop { schema: /schemas/all }',
+  'Namespace /bank { schema: /schemas/all }',
+  'ConfigSet /shop { entries: { password: of the shop } }',
+  'ConfigSet /bank { entries: { password: of the bank } }',
+)
+
+async function joined(t: { teardown(end: () => Promise<void>): void }) {
+  const world = await TestHost.start()
+  t.teardown(() => world.stop())
+  await world.engine.apply(DECLARED)
+  const agent = await world.dial('n1')
+  agent.redeem(await world.token('shop'))
+  await agent.next('redeemed')
+  // Once there are namespaces, the engine of tests has nobody who may give tokens.
+  await world.engine.apply(SEALED)
+  await world.engine.quiet()
+  return { world, agent }
+}
+
+async function fetchShop(agent: TestAgent): Promise<void> {
+  const { desire } = await agent.next('desire')
+  agent.say({
+    t: 'fetch',
+    digest: (desire.candidate ?? desire.committed)?.digest ?? ('' as never),
+    offset: 0,
+  })
+}
+
+test('an agent that does not open sealed values is refused a bundle that holds some', async t => {
+  const { agent } = await joined(t)
+  await agent.welcomed()
+  await fetchShop(agent)
+  t.like(await agent.next('refused'), { code: 'KONOR_SEAL_AGENT_OLD', final: false })
+})
+
+test('an agent gets the keys of its own groups, and of no others', async t => {
+  const { world, agent } = await joined(t)
+  agent.hello(undefined, { opens: true })
+  await agent.next('welcome')
+  await fetchShop(agent)
+  const { password = null } = mapInBlob((await agent.next('chunk')).bytes)
+  if (!isSealed(password)) return t.fail('it came in plain')
+  const { keyId } = partsOf(password)
+  const others = world.engine.leader.seals.keysOf('/bank').map(({ id }) => id)
+  const ask = async (group: string) => {
+    agent.say({ t: 'ask-value-keys', group, ids: [keyId, ...others] })
+    return (await agent.next('value-keys')).keys
+  }
+  const [key, more] = await ask('shop')
+  t.is(key && openValue(key, 'password', password), 'of the shop')
+  t.is(more, undefined)
+  t.deepEqual(await ask('bank'), [])
+})

@@ -1,0 +1,398 @@
+import { identityAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { compareOrder } from '../../../../actors/vocabulary/command-order.ts'
+import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
+import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { claimsOf, historyField } from '../../../core/leader/own-history.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { LINK_FETCHES_MAX } from '../../../network/links/blob-transfer.ts'
+import { decodeAgentMessage, encodeCentralMessage } from '../../../network/links/link-codec.ts'
+import type { Link, LinkHandler } from '../../../network/links/link.ts'
+import { LongMessages } from '../../../network/links/long-messages.ts'
+import type {
+  AgentHello,
+  AgentMessage,
+  AskValueKeys,
+  CentralMessage,
+  FetchMessage,
+  PieceMessage,
+  PieceTaken,
+  PingMessage,
+  Redeem,
+  ReportMessage,
+} from '../../../network/links/protocol.ts'
+import type { DesireReceiver } from './desire-feed.ts'
+import { helloInput, redeemInput, reportInput } from './inputs.ts'
+import {
+  MESSAGES_PER_SWEEP_MAX,
+  REDEEM_FAILURES_PER_LINK_MAX,
+  REDEEMS_PER_LINK_MAX,
+  REPORT_GROUPS_MAX,
+  REPORTS_WAITING_MAX,
+} from './link-host-options.ts'
+import type { Watched } from './liveness-monitor.ts'
+import { valueKeysFor, whySealed } from './sealed-bundles.ts'
+import { checkHello, type SessionHost, takeMeasured, welcomeOf } from './session-host.ts'
+import { Survey } from './survey.ts'
+
+/**
+ * One link of one agent, from its opening to its end: redemptions, `hello`, and from `welcome` on reports in and
+ * desires out. Everything that it waits for holds up this link only. It is made for thousands: no timers of its own.
+ */
+export class AgentSession implements LinkHandler, DesireReceiver, Watched {
+  readonly link: Link
+  readonly groups: DesireReceiver['groups'] = new Map()
+  readonly #host: SessionHost<AgentSession>
+  /** Empty until `hello` was admitted. */
+  node = ''
+  heardAtMs: number
+  /** While we make the peer wait, its silence is ours. */
+  isHeld = false
+  /** Observed time since which only the peer can move this link on. */
+  waitsSinceMs: number
+  /** Number of the newest keys of gossip that the agent has said to have heard. */
+  keyStage = 0
+  /** As in `hello`. */
+  regroups = false
+  #isEnded = false
+  /** The agent opens sealed values. */
+  #opens = false
+  #survey: Survey | undefined
+  /** Of an agent that has engines. */
+  #long: LongMessages | undefined
+  #redeems = 0
+  #failures = 0
+  #messages = 0
+  #reports = 0
+  #fetches = 0
+  #reportDone: (() => void) | undefined
+
+  constructor(link: Link, host: SessionHost<AgentSession>) {
+    this.link = link
+    this.#host = host
+    this.heardAtMs = host.time.nowMs()
+    this.waitsSinceMs = this.heardAtMs
+  }
+
+  /** The peer's key in hexadecimal. */
+  get key(): string {
+    return Buffer.from(this.link.remotePublicKey).toString('hex')
+  }
+
+  /** From where the peer speaks, whatever its port. */
+  get remoteHost(): string {
+    return hostOf(this.link.remoteAddress)
+  }
+
+  onMessage(bytes: Uint8Array): void | Promise<void> {
+    if (this.#isEnded) return
+    this.heardAtMs = this.#host.time.nowMs()
+    if (++this.#messages > MESSAGES_PER_SWEEP_MAX)
+      return this.refuse('KONOR_LINK_FLOOD', 'this link exceeded its message rate limit')
+    try {
+      const message = decodeAgentMessage(bytes)
+      if (message !== undefined)
+        return this.node === '' ? this.#greet(message) : this.#take(message, this.node)
+    } catch (thrown) {
+      this.#fail(thrown)
+    }
+  }
+
+  /** Tells why and ends the link. */
+  refuse(code: ErrorCode, message: string, about?: string): void {
+    if (this.#isEnded) return
+    this.end()
+    this.#host.counters.refused++
+    const isOfHistory = code === 'KONOR_LINK_LOOKING' || code === 'KONOR_LINK_OTHER_HISTORY'
+    const claim = isOfHistory ? claimsOf(this.#host.leader.view).at(-1) : undefined
+    // The gate tells of these once: their agents come again every few seconds.
+    if (!isOfHistory)
+      this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'closed a link')
+    this.#say({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
+    this.link.close(new KonorError(code, message))
+  }
+
+  /** The link is over: nothing is read from it or awaited for it any more. */
+  end(): void {
+    this.#isEnded = true
+    if (this.#long !== undefined) this.#host.runners?.unlinked(this.node, this.#long)
+    this.#reportDone?.()
+  }
+
+  /** Gossip's keys moved on. The agent takes one message after the other, so its answer to the ping is for both. */
+  tellGossip(notice: Uint8Array, keyStage: number): void {
+    this.link.send(notice)
+    this.#say({ t: 'ping', n: keyStage })
+  }
+
+  /** A look at the link has been taken: its rate is counted anew. */
+  swept(): void {
+    this.#messages = 0
+  }
+
+  tell(message: CentralMessage): void {
+    this.#say(message)
+  }
+
+  probe(): void {
+    this.#say({ t: 'ping', n: 0 })
+  }
+
+  giveUp(silentMs: number): void {
+    this.link.close(
+      new KonorError('KONOR_LINK_SILENT', `no message from the agent for ${Math.round(silentMs)} ms`),
+    )
+  }
+
+  #greet(message: AgentMessage): void | Promise<void> {
+    if (this.#survey?.take(message) === true) {
+      // Chunks are bounded by what was asked for, and each is progress.
+      if (message.t === 'chunk') this.#messages--
+      this.waitsSinceMs = this.heardAtMs
+      return
+    }
+    switch (message.t) {
+      case 'redeem':
+        if (this.#host.gate.closed !== undefined) throw this.#host.gate.closed
+        return this.#holdWhile(this.#redeem(message))
+      case 'hello':
+        if (this.#survey !== undefined) return this.refuse('KONOR_LINK_MALFORMED', 'received a second hello')
+        return this.#holdWhile(this.#hello(message))
+      case 'ping':
+      case 'pong':
+        return
+      default:
+        if (this.#identity() === undefined) return this.#refuseUnknown()
+        return this.refuse('KONOR_LINK_MALFORMED', `received ${message.t} before hello`)
+    }
+  }
+
+  #take(message: AgentMessage, node: string): void | Promise<void> {
+    switch (message.t) {
+      case 'report':
+        return this.#report(message, node)
+      case 'fetch':
+        return this.#fetch(message)
+      case 'ask-value-keys':
+        return this.#giveValueKeys(message, node)
+      case 'ping':
+        return this.#ping(message, node)
+      case 'pong':
+        this.keyStage = Math.max(this.keyStage, message.n)
+        return
+      case 'measured':
+        return takeMeasured(this.#host, node, message)
+      case 'apps':
+        return this.#host.apps?.heard(node, message)
+      case 'steered':
+        return this.#host.apps?.answered(node, message)
+      case 'piece':
+      case 'piece-taken':
+        return this.#piece(message, node)
+      case 'leave':
+        this.#host.left(this)
+        return this.link.close()
+      case 'redeem':
+        return this.#holdWhile(this.#redeem(message))
+      case 'hello':
+        return this.refuse('KONOR_LINK_MALFORMED', 'received a second hello')
+      case 'runs':
+      case 'chunk':
+      case 'refused':
+        return this.refuse('KONOR_LINK_MALFORMED', `received ${message.t} without a matching request`)
+    }
+  }
+
+  #ping({ n, heartbeat }: PingMessage, node: string): void {
+    this.#say({ t: 'pong', n, ...historyField(this.#host.leader) })
+    this.#host.sink?.heard({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
+  }
+
+  #piece(message: PieceMessage | PieceTaken, node: string): void {
+    const long = (this.#long ??= new LongMessages(piece => this.#greetWith(piece)))
+    if (long.isPaced(message)) this.#messages--
+    const whole = long.take(message)
+    if (whole !== undefined) this.#host.runners?.heard(node, long, whole)
+  }
+
+  async #redeem(message: Redeem): Promise<void> {
+    const { redeems, leader, logger } = this.#host
+    const { token } = message
+    // An agent says all its tokens in one go.
+    this.#messages--
+    if (++this.#redeems > REDEEMS_PER_LINK_MAX)
+      return this.refuse('KONOR_LINK_FLOOD', 'too many join tokens on one link', token)
+    try {
+      const input = redeemInput(message, this.key)
+      const { body } = await redeems.pass(
+        this.remoteHost,
+        () => leader.submit(() => ({ input })),
+        // An agent that waits for its name has a valid token, and must not lock out others at its address.
+        thrown => isKonorError(thrown) && !thrown.spec.retryable && thrown.code !== 'KONOR_ENGINE_NAME_TAKEN',
+      )
+      const { node, ...added } = body as { readonly node: string; readonly group?: string }
+      this.#greetWith({ t: 'redeemed', token, ...added, name: node })
+      logger.info({ tokenId: token, node, ...added, from: this.link.remoteAddress }, 'accepted a join token')
+    } catch (thrown) {
+      if (!isKonorError(thrown)) throw thrown
+      const { code, message: why } = thrown
+      logger.warn(
+        { code, reason: why, tokenId: token, from: this.link.remoteAddress },
+        'rejected a join token',
+      )
+      if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
+        return this.refuse(code, why, token)
+      this.#host.counters.refused++
+      this.#say({ t: 'refused', code, message: why, final: false, about: token })
+    }
+  }
+
+  async #hello(hello: AgentHello): Promise<void> {
+    const { leader, clusterId, gate, clock } = this.#host
+    const known = this.#identity()
+    checkHello(hello, clusterId, leader.position, clock.wallMs())
+    // Before the key: a copy does not know nodes that joined after it, and must not tell them that they were removed.
+    const afterSurvey = await gate.admit(hello, known)
+    if (known === undefined) return this.#refuseUnknown()
+    if (afterSurvey === undefined) return this.#welcome(hello, known, [])
+    this.#survey = new Survey(this.link)
+    // Not awaited: nothing is read from a link while it is held, and the answers come by it.
+    this.#survey
+      .ask()
+      .then(afterSurvey)
+      .then(keeps => this.#holdWhile(this.#welcome(hello, known, keeps)))
+      .catch((thrown: unknown) => this.#fail(thrown))
+  }
+
+  async #welcome(hello: AgentHello, known: string, keeps: readonly string[]): Promise<void> {
+    const { leader, logger } = this.#host
+    if (await this.#host.isTaken(known, this, hello.run)) {
+      const advice =
+        'stop this agent, or restart it with an empty data directory, a new token and a different name'
+      return this.refuse('KONOR_LINK_DUPLICATE', `another agent is using the key of node ${known}: ${advice}`)
+    }
+    if (this.#isEnded) return
+    const input = helloInput(hello, this.key, known)
+    const { body } = await leader.submit(() => ({ input }))
+    if (this.#isEnded) return
+    const { node } = body as { readonly node: string }
+    if (compareOrder(hello, leader.position) > 0)
+      return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has already seen a newer leader')
+    if (this.#identity() !== node) return this.#refuseUnknown()
+    if (!this.#host.admit(this, node)) return
+    this.#opens = hello.opens === true
+    this.regroups = hello.regroups === true
+    const welcome = welcomeOf(this.#host, node, keeps)
+    this.#greetWith(welcome)
+    if (this.#host.membership !== undefined) this.#say({ t: 'ping', n: this.#host.membership.keyStage })
+    logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'agent connected')
+    this.#host.feed.add(this)
+  }
+
+  #report(message: ReportMessage, node: string): void | Promise<void> {
+    if (message.groups.length > REPORT_GROUPS_MAX)
+      return this.refuse('KONOR_LINK_MALFORMED', `a report may contain at most ${REPORT_GROUPS_MAX} groups`)
+    this.#reports++
+    this.#record(message, node)
+      .catch((thrown: unknown) => this.#fail(thrown))
+      .finally(() => {
+        this.#reports--
+        this.#reportDone?.()
+      })
+    if (this.#reports < REPORTS_WAITING_MAX) return
+    return this.#holdWhile(new Promise<void>(resolve => (this.#reportDone = resolve)))
+  }
+
+  async #record(message: ReportMessage, node: string): Promise<void> {
+    const { leader, faults, feed, counters, logger } = this.#host
+    try {
+      await leader.submitFact(reportInput(message, node))
+      faults.hit('central.after-report')
+    } catch (thrown) {
+      // Not recorded, not answered: the agent says it again.
+      logger.warn({ err: thrown, node, seq: message.seq }, 'could not record a report')
+      if (isKonorError(thrown, 'KONOR_ENGINE_NO_LEADER')) this.refuse(thrown.code, thrown.message)
+      return
+    }
+    counters.reports++
+    if (this.#isEnded) return
+    this.#say({ t: 'recorded', seq: message.seq })
+    feed.reported(
+      this,
+      message.groups.map(({ group }) => group),
+    )
+  }
+
+  #fetch(message: FetchMessage): void {
+    const { feed, chunks } = this.#host
+    // Fetches are bounded by their answers; a rate would only slow an honest transfer.
+    this.#messages--
+    if (!feed.names(this, message.digest)) {
+      this.#messages++
+      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_REFUSED', 'this node may not download the blob')
+    }
+    if (this.#fetches >= LINK_FETCHES_MAX)
+      return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
+    this.#fetches++
+    chunks
+      .serve(this.link, message, this.#opens ? undefined : whySealed)
+      .catch((thrown: unknown) => this.#fail(thrown))
+      .finally(() => this.#fetches--)
+  }
+
+  #giveValueKeys(message: AskValueKeys, node: string): void {
+    const { leader, seals } = this.#host
+    const keys = seals === undefined ? [] : valueKeysFor(leader.view, seals, node, message)
+    this.#say({ t: 'value-keys', keys })
+  }
+
+  #refuseFetch({ digest }: FetchMessage, code: ErrorCode, message: string): void {
+    this.#host.counters.refused++
+    this.#say({ t: 'refused', code, message, final: false, about: digest })
+  }
+
+  #refuseUnknown(): void {
+    this.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this key: join with a token first')
+  }
+
+  /** The node that this key speaks for. */
+  #identity(): string | undefined {
+    const record = this.#host.leader.view.get(identityAddress(this.key))
+    return record === undefined ? undefined : contextOf(record).node
+  }
+
+  async #holdWhile(work: Promise<void>): Promise<void> {
+    this.isHeld = true
+    try {
+      await work
+    } catch (thrown) {
+      this.#fail(thrown)
+    } finally {
+      this.isHeld = false
+      this.heardAtMs = this.#host.time.nowMs()
+      this.waitsSinceMs = this.heardAtMs
+    }
+  }
+
+  #fail(thrown: unknown): void {
+    if (isKonorError(thrown)) return this.refuse(thrown.code, thrown.message)
+    this.#host.logger.error({ err: thrown, node: this.node }, 'could not handle a message from an agent')
+    this.refuse('KONOR_LINK_HANDLER', 'the message could not be handled')
+  }
+
+  /** What an agent waits for and never asks for again: where there is no room for it, the agent must begin anew. */
+  #greetWith(message: CentralMessage): void {
+    if (this.link.send(encodeCentralMessage(message))) return
+    this.link.close(new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: send buffer full`))
+  }
+
+  /** Small answers. A queue that is too full for one belongs to a peer that does not read: it repeats what it needs. */
+  #say(message: CentralMessage): void {
+    this.link.send(encodeCentralMessage(message))
+  }
+}
+
+/** The host of `host:port`: attempts count for it, whatever port they come from. */
+function hostOf(address: string): string {
+  const colon = address.lastIndexOf(':')
+  return colon < 0 ? address : address.slice(0, colon)
+}

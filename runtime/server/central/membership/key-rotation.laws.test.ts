@@ -1,0 +1,182 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { followKeys } from '../../../../agent/membership/gossip-host.ts'
+import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { ADMIN, declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { createKeyring, type Keyring, peerKeysOf } from '../../../network/gossip/wire/keyring.ts'
+import { memberIdOf } from '../../../network/gossip/wire/member-identity.ts'
+import { silentLogger } from '../../../lib/ports/logger.ts'
+import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
+import type { CentralMember } from './central-member.ts'
+import { ClusterGossip } from './cluster-gossip.ts'
+import { groupKeys, keyStageOf } from './gossip-keys.ts'
+import { KeyRotation } from './key-rotation.ts'
+
+const RUNS = process.env['KONOR_TEST'] === 'full' ? 500 : 12
+const NAMES = ['n1', 'n2', 'n3'] as const
+const SECRET = new Uint8Array(32).fill(7)
+const TICK_MS = 250
+/** Longer than anybody is without a link here. */
+const PHASE_MAX_MS = 30_000
+const CALM_TICKS = 240
+
+const step = fc.record({
+  do: fc.constantFrom('rotate', 'rotate', 'remove', 'cut', 'cut', 'cut', 'replace'),
+  who: fc.nat(NAMES.length - 1),
+  ticks: fc.integer({ min: 0, max: 30 }),
+})
+
+/** A member with the keys that it was told of last, and what it has answered for on the link that it has. */
+interface Holder {
+  readonly name: string
+  readonly keyring: Keyring
+  link: { readonly latencyMs: number } | undefined
+  stage: number
+}
+
+type Heard = Parameters<typeof peerKeysOf>[1] extends Iterable<infer One> ? One : never
+
+class Turning {
+  readonly #engine: TestEngine
+  readonly #random: SeededRandom
+  readonly #holders: readonly Holder[]
+  #keyring!: Keyring
+  #gossip!: ClusterGossip
+  #rotation!: KeyRotation
+  /** What central's member heard last of each: packets say with which keys they are made. */
+  #heard = new Map<string, Heard>()
+  readonly parted = new Set<string>()
+
+  constructor(engine: TestEngine, seed: number) {
+    this.#engine = engine
+    this.#random = new SeededRandom(seed)
+    this.#holders = NAMES.map(name => ({
+      name,
+      keyring: createKeyring(groupKeys(SECRET, [1])),
+      link: undefined,
+      stage: 0,
+    }))
+    this.lead()
+  }
+
+  /** A central begins to lead: it knows the journal, and nobody is linked. */
+  lead(): void {
+    this.#rotation?.stop()
+    this.#gossip?.stop()
+    this.#heard = new Map()
+    const { leader, clock } = this.#engine
+    const keyring = createKeyring(groupKeys(SECRET, [1]))
+    const host = {
+      address: 'central:1',
+      keyring,
+      member: { self: { id: 'central' }, records: () => [], get: (id: string) => ({ id, status: 'alive' }) },
+      peerKeys: (withinMs: number) => {
+        const sinceMs = clock.monotonicMs() - withinMs
+        return peerKeysOf(
+          keyring.state,
+          [...this.#heard.values()].filter(({ heardAtMs }) => heardAtMs >= sinceMs),
+        )
+      },
+    }
+    const member = { preset: 'lan', host, onEvent: () => () => {} } as unknown as CentralMember
+    const logger = silentLogger
+    const gossip = new ClusterGossip({ leader, member, secret: SECRET, random: this.#random, logger })
+    gossip.onMoved(() => this.#holders.forEach(holder => this.#tell(holder)))
+    const linked = () =>
+      new Map(this.#holders.flatMap(({ link, name, stage }) => (link ? [[name, stage] as const] : [])))
+    this.#keyring = keyring
+    this.#gossip = gossip
+    this.#rotation = new KeyRotation({ leader, gossip, linked, clock, logger, phaseMaxMs: PHASE_MAX_MS })
+    for (const holder of this.#holders) this.#cut(holder)
+  }
+
+  #cut(holder: Holder): void {
+    holder.link = undefined
+    this.#engine.clock.startTimer(this.#random.integer(10_000), () => {
+      if (holder.link !== undefined) return
+      Object.assign(holder, { link: { latencyMs: this.#random.integer(700) }, stage: 0 })
+      this.#tell(holder)
+    })
+  }
+
+  /** Central says which keys there are; the member takes them, and answers for them. */
+  #tell(holder: Holder): void {
+    const { link } = holder
+    const { clock } = this.#engine
+    const { keyStage: stage } = this.#gossip
+    const [first, ...others] = this.#gossip.invitation().keys
+    if (link === undefined || first === undefined) return
+    clock.startTimer(link.latencyMs, () => {
+      if (holder.link !== link) return
+      followKeys(holder.keyring, [first, ...others])
+      clock.startTimer(link.latencyMs, () => {
+        if (holder.link === link) holder.stage = Math.max(holder.stage, stage)
+      })
+    })
+  }
+
+  async take(what: string, who: number): Promise<void> {
+    const holder = this.#holders[who] as Holder
+    if (what === 'cut') return this.#cut(holder)
+    if (what === 'replace') return this.lead()
+    // One rotation at a time: another one is refused. The removal of a node calls for a new key.
+    if (what === 'rotate') return this.#rotation.rotate(ADMIN).catch(() => {})
+    await this.#engine.submit(ADMIN, 'remove-node', { node: 'gone', rotate: true }).catch(() => {})
+  }
+
+  /** Packets go to central, some of which are lost; and everybody must be able to read everybody. */
+  async tick(): Promise<void> {
+    this.#engine.clock.advanceBy(TICK_MS)
+    await new Promise(resolve => setImmediate(resolve))
+    const heardAtMs = this.#engine.clock.monotonicMs()
+    for (const { name, keyring } of this.#holders) {
+      const { primary: keyId, digest: keyringDigest } = keyring.state
+      const id = memberOf(name)
+      if (this.#random.integer(4) > 0 && this.#keyring.find(keyId) !== undefined)
+        this.#heard.set(id, { id, keyId, keyringDigest, heardAtMs } as Heard)
+    }
+    const all = [{ name: 'central', keyring: this.#keyring }, ...this.#holders]
+    for (const one of all)
+      for (const other of all)
+        if (other.keyring.find(one.keyring.state.primary) === undefined)
+          this.parted.add(`${other.name} cannot read ${one.name}`)
+  }
+
+  /** Everybody holds the newest key, and no other. */
+  get isSettled(): boolean {
+    const { phase, owed } = keyStageOf(this.#engine.leader.view)
+    const { digest, keyIds } = this.#keyring.state
+    const isSame = this.#holders.every(({ keyring }) => keyring.state.digest === digest)
+    return phase === 'settled' && !owed && keyIds.length === 1 && isSame
+  }
+
+  stop(): Promise<void> {
+    this.#rotation.stop()
+    return this.#engine.stop()
+  }
+}
+
+function memberOf(node: string): string {
+  return memberIdOf(Buffer.from(digestOfBytes(Buffer.from(node)), 'hex'))
+}
+
+test('while keys turn everybody can read everybody, and in the end all hold the newest key alone', async t => {
+  await fc.assert(
+    fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 15 }), async (seed, steps) => {
+      const engine = await TestEngine.start()
+      await engine.apply(declare('one'))
+      await engine.join('web', ...NAMES, 'gone')
+      const turning = new Turning(engine, seed)
+      for (const { do: what, who, ticks } of steps) {
+        await turning.take(what, who)
+        for (let tick = 0; tick < ticks; tick++) await turning.tick()
+      }
+      await turning.take('remove', 0)
+      for (let tick = 0; tick < CALM_TICKS; tick++) await turning.tick()
+      t.deepEqual([...turning.parted], [])
+      t.true(turning.isSettled, 'a rotation does not end')
+      await turning.stop()
+    }),
+    { numRuns: RUNS, seed: 1 },
+  )
+})

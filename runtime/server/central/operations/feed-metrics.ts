@@ -1,0 +1,196 @@
+import { JOB_KINDS } from '../../../../actors/job/context.ts'
+import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Metrics } from '../../api/metrics/create-metrics.ts'
+import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-views.ts'
+import type { Appended, Folded, Leader } from '../../../core/leader/leader.ts'
+import { failedLook } from '../../../core/leader/looks.ts'
+import { freezeOf } from '../../../core/leader/lookups.ts'
+import { whyLooking } from '../../../core/leader/own-history.ts'
+import type { Output } from '../../../core/kernel/input.ts'
+import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import type { LinkHost } from '../link-host/agent-links.ts'
+import type { LinkHostStats } from '../link-host/link-host-options.ts'
+import type { ClusterGossip } from '../membership/cluster-gossip.ts'
+import { countMembers } from '../membership/gossip-control.ts'
+import { keyStageOf } from '../membership/gossip-keys.ts'
+import { conditionOf } from '../reads/deployment-reads.ts'
+import { answerMetrics } from './answer-metrics.ts'
+
+/** What one append adds to the metrics of the journal. */
+export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
+  metrics.observe('konor_journal_append_duration_seconds', {}, durationMs / 1_000)
+  metrics.count('konor_journal_records_total', {}, inputs.length)
+  metrics.count('konor_journal_bytes_total', {}, bytes)
+  for (const count of inputs) metrics.observe('konor_engine_batch_inputs', {}, count)
+}
+
+/** Feeds the metrics from what is folded, and the levels from the state when somebody asks. */
+export function feedMetrics(metrics: Metrics, leader: Leader, links: LinkHost): void {
+  leader.onFolded(folded => countOutputs(metrics, leader, folded))
+  leader.onFolded(answerMetrics(metrics, leader))
+  let seen: LinkHostStats = { links: 0, connected: 0, desires: 0, reports: 0, refused: 0, disputed: 0 }
+  metrics.onScrape(() => {
+    setLevels(metrics, leader)
+    beginAtZero(metrics, leader)
+    const { stats } = links
+    metrics.set('konor_links', {}, stats.connected)
+    metrics.count('konor_link_desires_total', {}, stats.desires - seen.desires)
+    metrics.count('konor_link_reports_total', {}, stats.reports - seen.reports)
+    metrics.count('konor_link_refusals_total', {}, stats.refused - seen.refused)
+    seen = stats
+  })
+}
+
+function setLevels(metrics: Metrics, { position, view }: Leader): void {
+  metrics.set('konor_journal_epoch', {}, position.epoch)
+  metrics.set('konor_journal_sequence', {}, position.seq)
+  metrics.set('konor_leader', {}, whyLooking(view) === undefined ? 1 : 0)
+  metrics.set('konor_frozen', {}, freezeOf(view) === null ? 0 : 1)
+  metrics.set('konor_outbox_effects', {}, view.effects().size)
+  metrics.set('konor_locks_held', {}, view.list('lock').filter(record => isIn(record, 'held')).length)
+  metrics.resetGauge('konor_groups')
+  for (const [state, count] of tally(view.list('group').filter(live).map(groupState)))
+    metrics.set('konor_groups', { state }, count)
+  const stacks = view.list('stack')
+  const states = tally(stacks.map(record => conditionOf(view, record).state))
+  for (const state of DEPLOYMENT_STATES) metrics.set('konor_deployments', { state }, states.get(state) ?? 0)
+  const failing = stacks.filter(one => failedLook(view, contextOf(one))).length
+  metrics.set('konor_deployments_drift_check_failing', {}, failing)
+  metrics.set('konor_deployments_unlooked', {}, failing)
+  metrics.resetGauge('konor_nodes')
+  for (const [liveness, count] of tally(
+    view
+      .list('node')
+      .filter(live)
+      .map(node => livenessOf(view, node)),
+  ))
+    metrics.set('konor_nodes', { liveness }, count)
+}
+
+/** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout that goes back. */
+function beginAtZero(metrics: Metrics, { view }: Leader): void {
+  for (const kind of JOB_KINDS)
+    for (const state of ['succeeded', 'failed', 'cancelled'])
+      metrics.count('konor_jobs_total', { kind, state }, 0)
+  for (const outcome of ['delivered', 'failed']) metrics.count('konor_alert_deliveries_total', { outcome }, 0)
+  const policies = new Set([
+    ...view.list('group').map(record => contextOf(record).policy),
+    ...view.list('rollout').flatMap(record => contextOf(record).policy?.name ?? []),
+  ])
+  for (const policy of policies)
+    for (const outcome of ['committed', 'undone'])
+      metrics.count('konor_rollouts_total', { policy, outcome }, 0)
+}
+
+function live(record: ActorRecord): boolean {
+  return !isDone(record)
+}
+
+function groupState(record: ActorRecord): string {
+  const value = valueOf(record)
+  return typeof value === 'string' ? value : (Object.keys(value as object)[0] ?? '')
+}
+
+/** A machine that was replaced stays offline for good: once its groups do without it, nobody is to be woken for it. */
+function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
+  const { liveness } = valueOf(record) as { readonly liveness: string }
+  if (liveness !== 'offline') return liveness
+  const { name, groups } = contextOf(record)
+  const isCounted = Object.keys(groups).some(group => {
+    const subscription = view.get(subscriptionAddress(group, name))
+    return subscription !== undefined && isIn(subscription, 'following')
+  })
+  return isCounted ? 'offline' : 'absent'
+}
+
+function tally(names: readonly string[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
+  return counts
+}
+
+function countOutputs(metrics: Metrics, leader: Leader, { outputs, wallMs }: Folded): void {
+  for (const output of outputs) {
+    const { type, data } = output
+    if (type === 'job.ended')
+      metrics.count('konor_jobs_total', { kind: text(data['kind']), state: text(data['state']) })
+    else if (type === 'audit' && data['outcome'] === 'refused')
+      metrics.count('konor_audit_refusals_total', { code: text(data['code']) })
+    else if (type === 'alert.undelivered')
+      metrics.count('konor_alerts_undelivered_total', { kind: text(data['kind']) })
+    else if (type === 'input.faulted')
+      metrics.count('konor_engine_inputs_total', { kind: text(data['route']), outcome: 'faulted' })
+    else if (type === 'group.committed' || type === 'rollout.undone')
+      countRollout(metrics, leader, output, wallMs)
+  }
+}
+
+function countRollout(metrics: Metrics, { view }: Leader, { type, data }: Output, wallMs: number): void {
+  const record = view.get(rolloutAddress(text(data['group']), Number(data['revision'])))
+  if (record === undefined) return
+  const { policy, startedAtMs } = contextOf(record)
+  // Restored content has no policy: putting it back is the end of another rollout.
+  if (policy === null) return
+  const outcome = type === 'group.committed' ? 'committed' : 'undone'
+  metrics.count('konor_rollouts_total', { policy: policy.name, outcome })
+  metrics.observe(
+    'konor_rollout_duration_seconds',
+    { policy: policy.name },
+    Math.max(0, wallMs - startedAtMs) / 1_000,
+  )
+}
+
+function text(value: unknown): string {
+  return typeof value === 'string' ? value : ''
+}
+
+/** Reads what gossip counts when somebody asks for the metrics. */
+export function feedGossipMetrics(
+  metrics: Metrics,
+  leader: Leader,
+  links: LinkHost,
+  gossip: ClusterGossip,
+): void {
+  const counters = new Map<string, number>()
+  /** How much a counter of the host has grown since the scrape before. */
+  const grown = (name: string, value: number): number => {
+    const by = value - (counters.get(name) ?? 0)
+    counters.set(name, value)
+    return by
+  }
+  metrics.onScrape(() => {
+    setGossipLevels(metrics, leader, links, gossip)
+    const { stats } = gossip.member.host
+    const { probesReached, probesFailed, refutations } = gossip.counts
+    const count = {
+      datagrams: (direction: string, value: number) =>
+        metrics.count('konor_gossip_datagrams_total', { direction }, grown(`d-${direction}`, value)),
+      bytes: (direction: string, value: number) =>
+        metrics.count('konor_gossip_bytes_total', { direction }, grown(`b-${direction}`, value)),
+      probes: (outcome: string, value: number) =>
+        metrics.count('konor_gossip_probes_total', { outcome }, grown(`p-${outcome}`, value)),
+    }
+    count.datagrams('in', stats.datagramsIn)
+    count.datagrams('out', stats.datagramsOut)
+    count.bytes('in', stats.bytesIn)
+    count.bytes('out', stats.bytesOut)
+    count.probes('reached', probesReached)
+    count.probes('failed', probesFailed)
+    metrics.count('konor_gossip_refutations_total', {}, grown('refutations', refutations))
+    for (const [reason, value] of Object.entries(stats.channel.refused))
+      metrics.count('konor_gossip_refusals_total', { reason }, grown(`r-${reason}`, value))
+  })
+}
+
+function setGossipLevels(metrics: Metrics, leader: Leader, links: LinkHost, gossip: ClusterGossip): void {
+  const { host } = gossip.member
+  const { generation, phase } = keyStageOf(leader.view)
+  for (const [status, count] of Object.entries(countMembers(gossip, gossip.records())))
+    metrics.set('konor_gossip_members', { status }, count)
+  metrics.set('konor_gossip_local_health', {}, host.member.localHealth)
+  metrics.set('konor_gossip_loop_lag_max_seconds', {}, host.stats.loopLagMaxMs / 1_000)
+  metrics.set('konor_gossip_disputed_nodes', {}, links.stats.disputed)
+  metrics.set('konor_gossip_key_generation', {}, generation)
+  metrics.resetGauge('konor_gossip_rotation')
+  metrics.set('konor_gossip_rotation', { phase }, 1)
+}

@@ -1,0 +1,135 @@
+import { X509Certificate } from 'node:crypto'
+import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
+import type { Metrics } from '../../api/metrics/create-metrics.ts'
+import type { TlsFiles, TlsPair } from '../../api/renew-certificate.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import { type DiskSpace, diskSpace } from '../../../lib/ports/node/node-disk.ts'
+import { lastBackupMs } from './last-backup.ts'
+
+const DAY_MS = 86_400_000
+const MEBIBYTE = 1_048_576
+/** A weekly backup may be a day late. */
+const BACKUP_AGE_MS_MAX = 8 * DAY_MS
+/** Both must hold: a certificate that lives for six days is not about to end when it is new. */
+const CERTIFICATE_ENDS = { withinMs: 14 * DAY_MS, withinShare: 0.2 }
+/** Both must hold: a tenth of a large disk is plenty. */
+const DISK_LOW = { belowBytes: 2_048 * MEBIBYTE, belowShare: 0.1 }
+/** A disk has room again with so many times that: one that hovers at the line is one alert. */
+const DISK_ROOM_FACTOR = 1.25
+
+export interface OperationsOptions {
+  readonly dataDir: string
+  readonly tls?: TlsFiles
+  /** The age of the last backup at which it is an alert. */
+  readonly backupAgeMsMax?: number
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface OperationsWatch {
+  readonly conditions: readonly Condition[]
+  /** To listen with: through it the watch hears of each renewed certificate. */
+  readonly tls: TlsFiles | undefined
+}
+
+/**
+ * Metrics and alerts for what an operator has to keep up: backups, the certificate, the disk. What is not known has no
+ * series and no alert. Of a journal on a log service no backup is known: its copies are made elsewhere.
+ */
+export function watchOperations(
+  options: OperationsOptions,
+  metrics: Metrics,
+  journal: 'in-data-directory' | 'on-log-service',
+  spaceOf: (directory: string) => DiskSpace | undefined = diskSpace,
+): OperationsWatch {
+  const { dataDir, tls, clock } = options
+  const conditions = [watchDisk(() => spaceOf(dataDir), metrics)]
+  if (journal === 'in-data-directory') conditions.push(watchBackup(options, metrics))
+  if (tls === undefined) return { conditions, tls }
+  let served = lifeOf(tls)
+  conditions.push(watchCertificate(() => served, clock, metrics))
+  return { conditions, tls: { ...tls, onTaken: pair => void (served = lifeOf(pair)) } }
+}
+
+function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
+  const { dataDir, clock, logger, backupAgeMsMax = BACKUP_AGE_MS_MAX } = options
+  const lastMs = lastBackupMs(dataDir)
+  logger.info({ at: lastMs === undefined ? 'unknown' : isoTime(lastMs) }, 'last backup')
+  metrics.onScrape(() => {
+    const atMs = lastBackupMs(dataDir)
+    metrics.set('konor_backup_known', {}, atMs === undefined ? 0 : 1)
+    metrics.resetGauge('konor_backup_age_seconds')
+    if (atMs !== undefined)
+      metrics.set('konor_backup_age_seconds', { of: 'journal' }, Math.max(0, clock.wallMs() - atMs) / 1_000)
+  })
+  return {
+    kind: 'old-backup',
+    whyOver: 'the last known backup is no longer overdue',
+    look() {
+      const atMs = lastBackupMs(dataDir)
+      if (atMs === undefined || clock.wallMs() - atMs <= backupAgeMsMax) return []
+      const at = isoTime(atMs)
+      const summary = `the last known backup is from ${at}: create a new one with konor backup FILE`
+      return [{ subject: CLUSTER, summary, evidence: { at, ageMsMax: backupAgeMsMax } }]
+    },
+  }
+}
+
+interface Life {
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+/** Of the first certificate of a chain, which is the server's own. */
+function lifeOf({ cert }: TlsPair): Life {
+  const { validFrom, validTo } = new X509Certificate(cert)
+  return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }
+}
+
+function watchCertificate(served: () => Life, clock: Clock, metrics: Metrics): Condition {
+  metrics.onScrape(() => {
+    const { fromMs, untilMs } = served()
+    metrics.set('konor_certificate_age_seconds', { of: 'rest' }, (clock.wallMs() - fromMs) / 1_000)
+    metrics.set('konor_certificate_remaining_seconds', { of: 'rest' }, (untilMs - clock.wallMs()) / 1_000)
+  })
+  return {
+    kind: 'expiring-certificate',
+    whyOver: "the leader's TLS certificate is no longer close to expiry",
+    look() {
+      const { fromMs, untilMs } = served()
+      const { withinMs, withinShare } = CERTIFICATE_ENDS
+      if (untilMs - clock.wallMs() > Math.min(withinMs, (untilMs - fromMs) * withinShare)) return []
+      const until = isoTime(untilMs)
+      const summary = `the leader's TLS certificate is valid only until ${until}: renew the --tls-cert and --tls-key files`
+      return [{ subject: CLUSTER, summary, evidence: { until } }]
+    },
+  }
+}
+
+function watchDisk(look: () => DiskSpace | undefined, metrics: Metrics): Condition {
+  metrics.onScrape(() => {
+    const space = look()
+    metrics.resetGauge('konor_disk_free_bytes')
+    metrics.resetGauge('konor_disk_size_bytes')
+    if (space === undefined) return
+    metrics.set('konor_disk_free_bytes', { of: 'data' }, space.freeBytes)
+    metrics.set('konor_disk_size_bytes', { of: 'data' }, space.sizeBytes)
+  })
+  return {
+    kind: 'low-disk',
+    whyOver: 'the leader has enough free disk space',
+    look() {
+      const space = look()
+      if (space === undefined) return undefined
+      const { freeBytes, sizeBytes } = space
+      const lowBytes = Math.min(DISK_LOW.belowBytes, sizeBytes * DISK_LOW.belowShare)
+      if (freeBytes >= lowBytes) return freeBytes >= lowBytes * DISK_ROOM_FACTOR ? [] : undefined
+      const [free, size] = [freeBytes, sizeBytes].map(bytes => Math.floor(bytes / MEBIBYTE))
+      const summary = `the leader's data disk has only ${free} of ${size} MiB free: free up space`
+      return [{ subject: CLUSTER, summary, severity: 'critical', evidence: { freeBytes, sizeBytes } }]
+    },
+  }
+}

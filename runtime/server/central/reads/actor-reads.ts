@@ -1,0 +1,88 @@
+import type { Address } from '../../../../actors/vocabulary/address.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { ActorAtView, ActorView } from '../../../core/contract/actor-views.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type { ActorFilter } from '../../../core/contract/reads.ts'
+import type { EventView, Page, PageRequest } from '../../../core/contract/views.ts'
+import { charts } from '../../../core/leader/charts.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import type { Journal } from '../../../journal/journal.ts'
+import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
+import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Kind } from '../../../core/kinds/kind.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { actorDetailView, actorState, actorView, shownData } from '../../../core/replay/actor-view.ts'
+import { notFound } from './look-up.ts'
+import { pageOf } from './page-of.ts'
+import type { PastStates } from './past-states.ts'
+import { indexText, outputIdText } from './record-index.ts'
+import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
+
+/** What the actors know, now or at any record; and what the journal tells of them. */
+export function createActorReads(
+  leader: PositionedState,
+  journal: Pick<Journal, 'read'>,
+  past: PastStates,
+): Pick<Control, 'actor' | 'actorEvents'> {
+  return {
+    async actor(address, atSeq, signal) {
+      const { state, position } =
+        atSeq === undefined || atSeq === leader.position.seq
+          ? { state: leader.view, position: leader.position }
+          : await past.at(atSeq, signal)
+      const record = state.get(address as Address)
+      const why = atSeq === undefined ? undefined : `it did not exist at sequence number ${atSeq}`
+      if (record === undefined) throw notFound('actor', address, why)
+      return actorAt(record, position)
+    },
+    async actorEvents(address, page) {
+      // The bytes of its address are in every output of it: the rest need not be decoded.
+      const mark = Buffer.from(address)
+      const { items, next } = await scanOutputs({ leader, journal }, page, {
+        record: ({ outputs: { buffer, byteOffset, length } }) =>
+          Buffer.from(buffer, byteOffset, length).includes(mark),
+        output: output => output.address === address,
+      })
+      return { items: items.map(eventView), next }
+    },
+  }
+}
+
+/** One page of all actors, by address. */
+export function listActors(
+  view: StateView,
+  declared: readonly Kind[],
+  page: PageRequest,
+  filter: ActorFilter,
+): Page<ActorView> {
+  const kinds = new Set([...charts.map(({ kind }) => kind), ...declared.map(({ singular }) => singular)])
+  return pageOf(
+    { items: matching(view, [...kinds], filter), keyOf: ({ address }) => address, view: actorView },
+    page,
+  )
+}
+
+/** Sorted by address, kind by kind: a kind's addresses share its name up to the first slash. */
+function matching(
+  view: StateView,
+  kinds: readonly string[],
+  { kind, state, keep = () => true }: ActorFilter,
+): readonly ActorRecord[] {
+  const all = kinds
+    .filter(one => kind === undefined || kind === one)
+    .flatMap(one => view.list(one))
+    .filter(({ address }) => keep(address))
+  const wanted = state === undefined ? all : all.filter(record => actorState(record) === state)
+  return wanted.toSorted((a, b) => (a.address < b.address ? -1 : 1))
+}
+
+function actorAt(record: ActorRecord, position: Position): ActorAtView {
+  // A chart's configuration is plain data; its interface has no index signature to say so.
+  const chart = record.machine.chart.config as unknown as CborValue
+  return { ...actorDetailView(record), index: indexText(position), chart }
+}
+
+function eventView({ id, wallMs, output: { type, address, data } }: FoundOutput): EventView {
+  const shown = shownData(address, data) as EventView['data']
+  return { id: outputIdText(id), type, at: isoTime(wallMs), address, data: shown }
+}

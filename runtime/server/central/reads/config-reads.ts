@@ -1,0 +1,257 @@
+import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/chart.ts'
+import { configSetAddress, restOf } from '../../../../actors/vocabulary/address.ts'
+import type { Pin } from '../../../../actors/vocabulary/revision.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type {
+  HistoryView,
+  KeyView,
+  Page,
+  PageRequest,
+  PathView,
+  RunningView,
+} from '../../../core/contract/views.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import { groupsBehindHead, runningGroups } from '../../../core/leader/baseline.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { sameValue } from '../../../core/planner/resolve-bundle.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
+import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { approvalsIn, namespacesOf } from '../../../core/governance/namespaces.ts'
+import { schemaFor } from '../../../core/governance/schemas.ts'
+import { hasNotes } from '../../../core/manifest/schema-notes.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+import { notFound } from './look-up.ts'
+import { numberKey, pageOf } from './page-of.ts'
+import { versionsChanging, withChanges } from './path-changes.ts'
+import { misfitWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
+import type { Evaluator } from '../../../core/manifest/evaluation.ts'
+
+/** Versions whose changes are told at once: the entries of each are read. */
+const CHANGES_PAGE_MAX = 20
+
+export type ConfigReads = Pick<Control, 'key' | 'path' | 'paths' | 'history' | 'changes'>
+
+/** Reads of what is declared: heads, versions and their entries. */
+export function createConfigReads(
+  leader: PositionedState,
+  blobs: DecodedBlobs,
+  wallMs: () => number,
+  evaluator: Evaluator,
+): ConfigReads {
+  return {
+    async key(path, key, version) {
+      const set = configSetAt(leader.view, path)
+      const entry = versionAt(set, version)
+      // Both are asked for before anything is awaited: a later version may push this one out meanwhile.
+      const [entries, versions] = await Promise.all([blobs.get(entry.digest), blobs.get(entry.versions)])
+      const value = Object.hasOwn(entries, key) ? entries[key] : undefined
+      if (value === undefined) throw notFound('key', `${key} in ${path}`, `checked version ${entry.version}`)
+      const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
+      const changed = changeOf(set, changedAt)
+      const atMs = Date.parse(changed.updatedAt)
+      const reading = { view: leader.view, evaluator }
+      const misfits = version === undefined ? await misfitWarnings(reading, path, entries) : {}
+      const notes = await valueWarnings(reading, path, entries, () => atMs, wallMs())
+      const { [key]: warning = misfits[key] } = notes
+      const warned = warning === undefined ? {} : { warning }
+      const view = { path, key, value, version: changedAt, ...changed, ...warned }
+      if (version !== undefined) return view
+      const beside = await Promise.all(
+        runningBeside(leader.view, set).map(async ({ pin, ...running }) => {
+          const there = pin.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : await blobs.get(pin.digest)
+          return { ...running, ...(Object.hasOwn(there, key) ? { value: there[key] ?? null } : {}) }
+        }),
+      )
+      const running = beside.filter(one => one.value === undefined || !sameValue(one.value, value))
+      return running.length === 0 ? view : { ...view, running }
+    },
+    async path(path, version) {
+      const set = configSetAt(leader.view, path)
+      const entry = versionAt(set, version)
+      const running = version === undefined ? runningBeside(leader.view, set) : []
+      const entries = await blobs.get(entry.digest)
+      const reading = { view: leader.view, evaluator }
+      const warnings = {
+        ...(version === undefined ? await misfitWarnings(reading, path, entries) : {}),
+        ...(await warningsAt(reading, blobs, set, entry, entries, wallMs())),
+      }
+      const warned = Object.keys(warnings).length === 0 ? {} : { warnings }
+      const view = {
+        ...pathView(set, entry, entries),
+        ...warned,
+        ...(version === undefined && rulesAt(leader.view, path)),
+      }
+      if (running.length === 0) return view
+      return {
+        ...view,
+        running: running.map(({ pin: _pin, ...one }) => one),
+        startsFrom: editStarts(leader.view, set),
+      }
+    },
+    paths: (prefix, page, keep) => pathsBelow(leader, prefix, page, keep),
+    history: (path, page) => historyOf(configSetAt(leader.view, path), page),
+    async changes(path, page, key) {
+      const set = configSetAt(leader.view, path)
+      const versions = key === undefined ? set.versions : await versionsChanging(blobs, set, key)
+      const { items, next } = historyOf(
+        { ...set, versions },
+        { ...page, limit: Math.min(page.limit, CHANGES_PAGE_MAX) },
+      )
+      return { items: await Promise.all(items.map(one => withChanges(leader, blobs, set, one, key))), next }
+    },
+  }
+}
+
+/** Most schemas say nothing that a value could come to be against: then nothing more is read. */
+async function warningsAt(
+  reading: SchemaReading,
+  blobs: DecodedBlobs,
+  set: ConfigSetContext,
+  entry: VersionEntry,
+  entries: PathView['entries'],
+  nowMs: number,
+): Promise<Warnings> {
+  const schema = schemaFor(reading.view, set.path)?.schema
+  if (schema === undefined || !hasNotes(schema)) return {}
+  const versions = await blobs.get(entry.versions)
+  const changedAtMs = (key: string): number =>
+    Date.parse(changeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
+  return valueWarnings(reading, set.path, entries, changedAtMs, nowMs)
+}
+
+/** What runs instead of the declared head, the newest first. */
+function runningBeside(
+  view: StateView,
+  { path, head }: ConfigSetContext,
+): (RunningView & { readonly pin: Pin })[] {
+  const found = new Map<number, { readonly pin: Pin; readonly version: number; readonly groups: string[] }>()
+  for (const { group, pin } of runningGroups(view, path)) {
+    if (pin.version === head.version) continue
+    const one = found.get(pin.version) ?? { pin, version: pin.version, groups: [] }
+    one.groups.push(group)
+    found.set(pin.version, one)
+  }
+  return [...found.values()]
+}
+
+/** For each group the head, when that runs there or is on its way; otherwise the version that the group stays with. */
+function editStarts(view: StateView, { path, head }: ConfigSetContext): RunningView[] {
+  const staying = new Set(groupsBehindHead(view, path))
+  const found = new Map<number, string[]>()
+  for (const { group, pin } of runningGroups(view, path)) {
+    const version = staying.has(group) ? pin.version : head.version
+    found.set(version, [...(found.get(version) ?? []), group])
+  }
+  return [...found].map(([version, groups]) => ({ version, groups })).sort((a, b) => b.version - a.version)
+}
+
+function rulesAt(view: StateView, path: string): Pick<PathView, 'rules'> {
+  const namespaces = namespacesOf(view, path)
+  if (namespaces.length === 0) return {}
+  const schema = schemaFor(view, path)?.at
+  return { rules: { approvals: approvalsIn(namespaces), ...(schema !== undefined && { schema }) } }
+}
+
+function pathView(set: ConfigSetContext, entry: VersionEntry, entries: PathView['entries']): PathView {
+  const { path, labels } = set
+  return { path, version: entry.version, labels, entries, updatedAt: isoTime(entry.atMs), by: entry.by }
+}
+
+/**
+ * When a key got its value, and by whom. When that version is older than the ones that are kept, the last of its day
+ * tells the time, or else the oldest that is known; the name is in the audit only.
+ */
+function changeOf(
+  { versions, head, times = [] }: ConfigSetContext,
+  version: number,
+): Pick<KeyView, 'updatedAt' | 'by'> {
+  const found = versions.find(one => one.version === version)
+  if (found !== undefined) return { updatedAt: isoTime(found.atMs), by: found.by }
+  const last = times.findLast(one => one.version >= version) ?? versions.at(-1) ?? head
+  return { updatedAt: isoTime(last.atMs), by: 'unknown' }
+}
+
+function pathsBelow(
+  leader: PositionedState,
+  prefix: string,
+  page: PageRequest,
+  keep: (path: string) => boolean = () => true,
+): ReturnType<Control['paths']> {
+  const { view } = leader
+  const base = prefix.replace(/\/+$/, '')
+  const records = base === '' ? view.list('configset') : [...itself(leader, base), ...below(leader, base)]
+  const declared = records
+    .map(record => contextOf(record))
+    .filter(({ head, path }) => !head.deleted && keep(path))
+  return pageOf(
+    {
+      items: declared,
+      keyOf: ({ path }) => path,
+      view: ({ path, head }) => ({ path, version: head.version, keys: head.keys }),
+    },
+    page,
+  )
+}
+
+function itself({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
+  const record = view.get(configSetAddress(path))
+  return record === undefined ? [] : [record]
+}
+
+function below({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
+  return view.listBelow(`configset/${restOf(configSetAddress(path))}/`)
+}
+
+/** Newest first, tombstones included. */
+function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Page<HistoryView> {
+  return pageOf(
+    {
+      items: versions,
+      newestFirst: true,
+      keyOf: ({ version }) => numberKey(version),
+      view: ({ version, digest, keys, sizeBytes, deleted, atMs, by, job, message }) => ({
+        path,
+        version,
+        digest,
+        keys,
+        sizeBytes,
+        deleted,
+        at: isoTime(atMs),
+        by,
+        job,
+        ...(message === undefined ? {} : { message }),
+      }),
+    },
+    page,
+  )
+}
+
+function configSetAt(view: StateView, path: string): ConfigSetContext {
+  const set = contextAt(view, configSetAddress(path))
+  if (set === undefined) throw notFound('configset', path)
+  return set
+}
+
+/**
+ * The declared head of a path, or one of its versions. `KONOR_ENGINE_NOT_FOUND` for what never was, or is a
+ * tombstone; `KONOR_ENGINE_COMPACTED` for a version that is no longer kept.
+ */
+function versionAt(set: ConfigSetContext, version = set.head.version): VersionEntry {
+  const { path, head, versions } = set
+  if (version < 1 || version > head.version) {
+    throw notFound('version', `${version} of ${path}`, `the latest version is ${head.version}`)
+  }
+  const found = versions.find(one => one.version === version)
+  if (found === undefined) {
+    const oldest = versions.at(-1)?.version ?? head.version
+    throw new KonorError(
+      'KONOR_ENGINE_COMPACTED',
+      `version ${version} of ${path} is no longer retained: the oldest available version is ${oldest}`,
+      { details: { path, version, oldest } },
+    )
+  }
+  if (found.deleted) throw notFound('configset', path, `it was deleted at version ${version}`)
+  return found
+}

@@ -1,0 +1,131 @@
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import { groupAddress, nodeAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { type Cohort, isOffered } from '../../../../actors/vocabulary/cohort.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import type { GroupNodeView } from '../../../core/contract/views.ts'
+import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isAwaited, type StandingFacts } from '../../../core/contract/standing.ts'
+import { groupView, revisionView } from './group-view.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
+import { livenessOf, notFound } from './look-up.ts'
+import { numberKey, pageOf } from './page-of.ts'
+import type { TimeReference } from './rollout-view.ts'
+
+export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'oddNodes'>
+
+/** Reads of groups. `now` pairs journal time with the wall, for deadlines. */
+export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
+  return {
+    group: name => groupView(leader.view, groupRecord(leader, name), now()),
+    groups: (page, keep = () => true) =>
+      pageOf(
+        {
+          items: leader.view.list('group').filter(record => !isDone(record) && keep(contextOf(record).name)),
+          keyOf: record => contextOf(record).name,
+          view: record => groupView(leader.view, record, now()),
+        },
+        page,
+      ),
+    groupRevisions: (name, page) =>
+      pageOf(
+        {
+          items: contextOf(groupRecord(leader, name)).revisions,
+          newestFirst: true,
+          keyOf: ({ revision }) => numberKey(revision),
+          view: one => revisionView(leader.view, name, one),
+        },
+        page,
+      ),
+    oddNodes(name) {
+      const { candidate, committed } = contextOf(groupRecord(leader, name))
+      const isOdd = (record: ActorRecord<'sub'>): boolean => {
+        const { progress, fallback, offline, active } = contextOf(record)
+        const isBehind = candidate === null && !offline && active !== committed?.revision
+        return !isDone(record) && (progress?.phase === 'rejected' || fallback !== null || isBehind)
+      }
+      const odd = leader.view.listBelow(`sub/${name}/`).filter(isOdd)
+      return odd.map(record => groupNodeView(leader.view, record, undefined))
+    },
+    groupNodes(name, page, { awaited = false } = {}) {
+      const group = groupRecord(leader, name)
+      const cohort = cohortOf(leader.view, contextOf(group))
+      const isListed = (record: ActorRecord<'sub'>): boolean =>
+        !isDone(record) &&
+        (!awaited || isAwaited(standingFacts(leader.view, record, cohort), revisionOf(group)))
+      return pageOf(
+        {
+          items: leader.view.listBelow(`sub/${name}/`).filter(isListed),
+          keyOf: record => contextOf(record).node,
+          view: record => groupNodeView(leader.view, record, cohort),
+        },
+        page,
+      )
+    },
+  }
+}
+
+/** `KONOR_ENGINE_NOT_FOUND` for a group that is not declared. */
+export function groupRecord({ view }: PositionedState, name: string): ActorRecord<'group'> {
+  const record = view.get(groupAddress(name))
+  if (record === undefined || isDone(record)) throw notFound('group', name)
+  return record
+}
+
+/** The revision that nodes are measured by: the one that is rolled out, or else the committed one. */
+export function revisionOf(record: ActorRecord<'group'>): number | undefined {
+  const { candidate, committed } = contextOf(record)
+  return (candidate ?? committed)?.revision
+}
+
+/** The nodes that the rollout under way has reached, where it does not go to all at once. */
+export function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
+  const record = candidate === null ? undefined : view.get(rolloutAddress(name, candidate.revision))
+  return record === undefined ? undefined : contextOf(record).cohort
+}
+
+/** One node in one group: what its agent last reported, and whether that still holds. */
+function groupNodeView(
+  view: StateView,
+  record: ActorRecord<'sub'>,
+  cohort: Cohort | undefined,
+): GroupNodeView {
+  const sub = contextOf(record)
+  const { fallback } = sub
+  return {
+    node: sub.node,
+    via: sub.via ?? 'token',
+    ...standingFacts(view, record, cohort),
+    staged: stagedOf(sub),
+    digest: sub.digest,
+    activation: sub.activation,
+    stale: isStale(view, sub),
+    ...(cohort?.controls.includes(sub.node) === true ? { control: true } : {}),
+    ...(fallback === null ? {} : { fallback: { ...fallback } }),
+    processes: processViews(sub),
+    since: isoTime(sub.sinceMs),
+  }
+}
+
+/** The part of a node's view that says where it stands: cheap enough to ask of every node. */
+export function standingFacts(
+  view: StateView,
+  record: ActorRecord<'sub'>,
+  cohort: Cohort | undefined,
+): StandingFacts {
+  const sub = contextOf(record)
+  const node = view.get(nodeAddress(sub.node))
+  const { progress } = sub
+  return {
+    liveness: node === undefined ? 'left' : livenessOf(node),
+    active: sub.active,
+    ...(isIn(record, 'absent') ? { absent: true } : {}),
+    ...(isIn(record, 'draining') ? { draining: true } : {}),
+    ...(isOffered(cohort, sub.node) ? {} : { offered: false }),
+    ...(progress === null ? {} : { progress: { ...progress } }),
+    processes: sub.known ?? [],
+    programs: programsAt(sub),
+  }
+}

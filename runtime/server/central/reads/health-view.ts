@@ -1,0 +1,51 @@
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import type { HealthView } from '../../../core/contract/reads.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { whyLooking } from '../../../core/leader/own-history.ts'
+import { indexText } from './record-index.ts'
+
+export type HealthCheck = HealthView['checks'][number]
+
+/**
+ * Ready when every check holds: those of the state, and those that the host adds of its own parts. Where the host knows
+ * better, its check takes the place of the one of that name.
+ */
+export function healthView(
+  { view, position }: Pick<Leader, 'view' | 'position'>,
+  { clusterId, version }: { readonly clusterId: string; readonly version: string },
+  hostChecks: readonly HealthCheck[],
+): HealthView {
+  const cluster = contextAt(view, CLUSTER)
+  const looking = whyLooking(view)
+  const ofState: readonly HealthCheck[] = [
+    {
+      name: 'cluster',
+      ok: cluster?.id === clusterId,
+      detail: cluster === undefined ? 'the cluster is not initialized yet' : `cluster ${cluster.id}`,
+    },
+    {
+      name: 'leader',
+      ok: position.epoch > 0,
+      detail: position.epoch > 0 ? `epoch ${position.epoch}` : 'no leader has been elected yet',
+    },
+    { name: 'state', ok: position.seq > 0, detail: `journal applied up to ${indexText(position)}` },
+    // Ready all the same: it answers reads, which is what it was started for.
+    ...(looking === undefined ? [] : [{ name: 'role', ok: true, detail: looking }]),
+  ]
+  const checks = [
+    ...ofState.map(check => hostChecks.find(({ name }) => name === check.name) ?? check),
+    ...hostChecks.filter(check => !ofState.some(({ name }) => name === check.name)),
+  ]
+  const { timeline, epoch } = position
+  const role = looking === undefined ? {} : { role: 'looking' as const }
+  return {
+    ready: checks.every(({ ok }) => ok),
+    ...role,
+    checks,
+    cluster: clusterId,
+    timeline,
+    epoch,
+    version,
+  }
+}

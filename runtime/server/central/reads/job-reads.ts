@@ -1,0 +1,80 @@
+import type { JobContext } from '../../../../actors/job/context.ts'
+import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+import { groupsOfJob, jobStateOf, jobView } from './job-view.ts'
+import { notFound } from './look-up.ts'
+import { pageOf } from './page-of.ts'
+import type { WaitingRoom } from './waiting-room.ts'
+
+export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
+
+/** Reads of jobs: those under way and the ended ones that are still readable. */
+export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): JobReads {
+  const viewOf = (record: ActorRecord<'job'>): JobView =>
+    jobView(leader.view, record, leader.position.timeline)
+  return {
+    job: (id, keep) => viewOf(jobRecord(leader, id, keep)),
+    jobs: (page, filter = {}, keep = () => true) =>
+      pageOf(
+        {
+          // Ids rise with time: the newest job is the one that people look for.
+          items: leader.view
+            .list('job')
+            .filter(record => isWanted(leader.view, record, filter) && keep(contextOf(record)))
+            .toReversed(),
+          newestFirst: true,
+          keyOf: record => contextOf(record).id,
+          view: viewOf,
+        },
+        page,
+      ),
+    async jobPlan(id) {
+      const { plan } = contextOf(jobRecord(leader, id))
+      if (plan === null)
+        throw notFound('plan', `of job ${id}`, 'the plan was not compiled, or the job needs none')
+      return { digest: plan.digest, plan: await blobs.get(plan.blob) }
+    },
+  }
+}
+
+/** `Control.waitForJob`. */
+export function waitForJob(
+  leader: PositionedState,
+  room: WaitingRoom,
+  id: string,
+  timeoutMs: number,
+): Promise<JobView> {
+  const job = (): JobView => jobView(leader.view, jobRecord(leader, id), leader.position.timeline)
+  return room.wait({
+    concerns: ({ changed }) => changed.has(jobAddress(id)),
+    check: () => (isDone(jobRecord(leader, id)) ? job() : undefined),
+    onTimeout: job,
+    timeoutMs,
+  })
+}
+
+function jobRecord(
+  { view }: PositionedState,
+  id: string,
+  keep?: (job: JobContext) => boolean,
+): ActorRecord<'job'> {
+  const record = view.get(jobAddress(id))
+  if (record === undefined || keep?.(contextOf(record)) === false)
+    throw notFound('job', id, 'older jobs appear only in the audit log')
+  return record
+}
+
+function isWanted(
+  view: PositionedState['view'],
+  record: ActorRecord<'job'>,
+  { state, group }: { readonly state?: string; readonly group?: string },
+): boolean {
+  return (
+    (state === undefined || jobStateOf(view, record) === state) &&
+    (group === undefined || groupsOfJob(contextOf(record)).has(group))
+  )
+}

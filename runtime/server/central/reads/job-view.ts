@@ -1,0 +1,250 @@
+import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
+import {
+  groupAddress,
+  jobAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
+import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
+import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
+import { groupNamed } from '../../../core/leader/lookups.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { areOrdersHeld, ordersOfJob, ordersText } from './deployment-reads.ts'
+import { stateText } from './look-up.ts'
+import { holderOf, queueWait } from './queue-wait.ts'
+import { indexText } from './record-index.ts'
+import { frozenJob, waitsFor } from './waits-for.ts'
+
+const STATES: Readonly<Record<string, JobState>> = {
+  accepted: 'accepted',
+  admitting: 'queued',
+  locking: 'queued',
+  compiling: 'running',
+  succeeded: 'succeeded',
+  failed: 'failed',
+  cancelled: 'cancelled',
+}
+
+/** A job as readers get it. `timeline` is the present one: it holds every record that the state came from. */
+export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: number): JobView {
+  const job = contextOf(record)
+  const state = jobStateOf(view, record)
+  const frozen = state === 'paused' ? undefined : frozenJob(view, job)
+  const wait = queueWait(view, record)
+  const reason = frozen ?? ownReason(view, record, job) ?? wait?.reason
+  const isStill = needsPerson(view, record)
+  const orders = ordersOfJob(view, job)
+  return {
+    id: job.id,
+    kind: job.kind,
+    state,
+    ...(reason === undefined ? {} : { reason }),
+    ...(isStill ? { needsPerson: true as const } : {}),
+    ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
+    ...supersededBy(job),
+    plan: {
+      digest: job.plan?.digest ?? null,
+      steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
+    },
+    groups: outcomesOf(view, job, state).map(one =>
+      one.outcome === 'pending' && frozen !== undefined ? { reason: frozen, ...one } : one,
+    ),
+    ...(orders.length > 0 && { deployments: orders.map(({ outcome }) => outcome) }),
+    createdAt: isoTime(job.createdAtMs),
+    ...(job.finishedAtMs === null ? {} : { finishedAt: isoTime(job.finishedAtMs) }),
+    by: job.by,
+    ...(job.message === undefined ? {} : { message: job.message }),
+    ...(job.trace === null ? {} : { traceId: job.trace }),
+    index: indexText({ timeline, seq: job.createdSeq }),
+  }
+}
+
+/** The job that took the place of another: what is taken back while it rolls says so in its reason alone. */
+function supersededBy({
+  supersededBy: known,
+  outcomes,
+  stackOutcomes = [],
+}: JobContext): Pick<JobView, 'supersededBy'> {
+  const reasons = [...outcomes, ...stackOutcomes].map(
+    ({ reason }) => /^superseded by job (\S+)$/.exec(reason ?? '')?.[1],
+  )
+  const by = known ?? reasons.find(job => job !== undefined)
+  return by === undefined ? {} : { supersededBy: by }
+}
+
+/** While a job rolls out, it is paused when one of its groups is. */
+export function jobStateOf(view: StateView, record: ActorRecord<'job'>): JobState {
+  if (isIn(record, 'rolling'))
+    return haltedGroups(view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
+  if (isIn(record, 'deploying')) return areOrdersHeld(view, contextOf(record)) ? 'paused' : 'running'
+  const text = stateText(record)
+  const state = STATES[text]
+  if (state === undefined) throw new TypeError(`a job in the state ${text} has no view`)
+  return state
+}
+
+function ownReason(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
+  if (isIn(record, 'deploying')) return ordersText(view, job)
+  return isIn(record, 'rolling') ? haltText(job, haltedGroups(view, job)) : (job.reason ?? undefined)
+}
+
+/** Whether nothing of a job goes on until somebody acts: all that it rolls out waits, or the job that it waits for. */
+function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
+  const job = contextOf(record)
+  if (isDone(record)) return false
+  if (isIn(record, 'deploying')) return areOrdersHeld(view, job)
+  if (frozenJob(view, job) !== undefined) return true
+  if (isIn(record, 'rolling')) {
+    const open = job.outcomes.filter(({ outcome }) => outcome === 'pending')
+    return open.length > 0 && haltedGroups(view, job).length === open.length
+  }
+  const ahead = isIn(record, 'locking') ? holderOf(view, job) : undefined
+  const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))
+  return holder !== undefined && holder !== record && needsPerson(view, holder)
+}
+
+/** The groups that a job is about, whether or not it came to roll them out. */
+export function groupsOfJob(job: JobContext): ReadonlySet<string> {
+  return new Set([...job.groups, ...plannedGroups(job), ...job.outcomes.map(({ group }) => group)])
+}
+
+/** The first few nodes that rejected a revision that was committed all the same, or died of it, and why. */
+function refusalsOf(view: StateView, group: string, revision: number | null): string | undefined {
+  if (revision === null) return undefined
+  const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
+  return refusals.length === 0 ? undefined : refusals.join('; ')
+}
+
+/** The revision that a job rolled out before it went back. The outcome names the one that came in its place. */
+export function undoneRevision(
+  view: StateView,
+  job: string,
+  group: string,
+  outcome: GroupOutcome['outcome'],
+): number | undefined {
+  if (outcome !== 'rolled-back' && outcome !== 'aborted') return undefined
+  return groupNamed(view, group)?.revisions.find(one => one.job === job && one.outcome === outcome)?.revision
+}
+
+function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly GroupOutcome[] {
+  if (job.outcomes.length > 0) {
+    return job.outcomes.map(({ group, revision, outcome, reason: told }) => {
+      const undone = undoneRevision(view, job.id, group, outcome)
+      const reason = told ?? refusalsOf(view, group, undone ?? revision)
+      return {
+        group,
+        revision,
+        outcome,
+        ...(undone === undefined || undone === revision ? {} : { undone }),
+        ...(reason === undefined ? {} : { reason }),
+      }
+    })
+  }
+  // Not planned again yet, or it ended before any rollout: the groups that it would have rolled out.
+  const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
+  if (job.kind === 'delete-group' || state === 'succeeded') return []
+  return plannedGroups(job).map(group => ({ group, revision: null, outcome }))
+}
+
+/**
+ * The steps of a job: one rollout a group of its plan, in its order. A rollback has no plan of its own: its
+ * steps are the groups it puts back. Steps never list nodes.
+ */
+function stepViews(view: StateView, job: JobContext, state: JobState): readonly StepView[] {
+  const groups = job.kind === 'rollback' ? job.groups : plannedGroups(job)
+  const halted = state === 'paused' ? haltedGroups(view, job) : []
+  const paused = new Set(halted.filter(({ isPaused }) => isPaused).map(({ group }) => group))
+  return groups.map(group => {
+    const outcome = outcomeIn(job.outcomes, group)
+    const stepState = stateOf(job, state, paused.has(group), outcome)
+    const error = errorOf(job, stepState, outcome)
+    return {
+      id: `rollout-${group}`,
+      kind: 'rollout',
+      target: groupAddress(group),
+      state: stepState,
+      attempts: hasBegun(job, outcome) ? 1 : 0,
+      ...(error === undefined ? {} : { error }),
+    }
+  })
+}
+
+function stateOf(
+  job: JobContext,
+  state: JobState,
+  isPaused: boolean,
+  outcome: JobOutcome | undefined,
+): StepView['state'] {
+  switch (outcome?.outcome) {
+    case 'committed':
+    case 'unchanged':
+      return 'succeeded'
+    case 'rolled-back':
+    case 'failed':
+      return 'failed'
+    case 'aborted':
+      return 'cancelled'
+    default:
+      // It ended before this group had an outcome: nothing more will happen here.
+      if (state === 'failed' || state === 'cancelled') return 'cancelled'
+      if (!hasBegun(job, outcome)) return 'pending'
+      return isPaused ? 'paused' : 'running'
+  }
+}
+
+/** A rollback begins with its job; any other rollout when its group gave it a revision. */
+function hasBegun({ kind }: JobContext, outcome: JobOutcome | undefined): boolean {
+  if (outcome === undefined) return false
+  return outcome.outcome !== 'pending' || outcome.revision !== null || kind === 'rollback'
+}
+
+function errorOf(
+  job: JobContext,
+  state: StepView['state'],
+  outcome: JobOutcome | undefined,
+): StepView['error'] | undefined {
+  if (outcome === undefined) return job.error ?? undefined
+  if (state !== 'failed' && state !== 'cancelled') return undefined
+  const what = outcome.outcome === 'pending' ? 'cancelled' : outcome.outcome
+  return {
+    code: 'KONOR_ENGINE_NOT_COMMITTED',
+    message: (outcome.reason ?? what) === what ? what : `${what}: ${outcome.reason}`,
+  }
+}
+
+/** A group whose rollout goes on only when somebody says so. */
+export interface HaltedGroup {
+  readonly group: string
+  /** `konor rollout resume` goes on with it; otherwise its policy says what does. */
+  readonly isPaused: boolean
+  readonly reason: string | undefined
+}
+
+/** The groups of a job that wait for a person. The job itself only knows what it heard last, of whichever group. */
+function haltedGroups(view: StateView, { id, outcomes }: JobContext): readonly HaltedGroup[] {
+  return outcomes
+    .filter(({ outcome }) => outcome === 'pending')
+    .flatMap(({ group }) => haltedGroup(view, id, group) ?? [])
+}
+
+function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | undefined {
+  const record = view.get(groupAddress(name))
+  if (record === undefined || !isIn(record, 'rolling')) return undefined
+  const { holder, candidate, reason } = contextOf(record)
+  if (holder !== job || candidate === null) return undefined
+  if (stateText(record) === 'rolling.paused')
+    return { group: name, isPaused: true, reason: reason ?? undefined }
+  const run = view.get(policyRunAddress(name, candidate.revision))
+  if (run === undefined || !awaitsPerson(run)) return undefined
+  return { group: name, isPaused: false, reason: waitsFor(view, run, 0) }
+}
+
+/** Why a job waits; with several groups each says for itself. */
+function haltText({ groups }: JobContext, halted: readonly HaltedGroup[]): string | undefined {
+  const [first] = halted
+  if (first === undefined) return undefined
+  if (groups.length < 2 && halted.length < 2) return first.reason
+  return halted.map(({ group, reason }) => (reason === undefined ? group : `${group}: ${reason}`)).join('; ')
+}

@@ -1,0 +1,167 @@
+import { timingSafeEqual } from 'node:crypto'
+import type { ClusterContext } from '../../../../actors/cluster/chart.ts'
+import { CLUSTER, personAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { Admitted, Caller, Holder } from '../../../core/contract/caller.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { apiKeyDigest, type ApiKeyView } from '../../../core/contract/access-views.ts'
+import { UNTOLD_MS } from '../../../core/governance/claim-rules.ts'
+import { currentRecord, EVERYONE, isLockedOut, personOf, recognise } from '../../../core/governance/person.ts'
+import type { Vouched } from '../../../core/identity/identity-provider.ts'
+import { contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import type { WhoView } from '../../../core/contract/request-views.ts'
+import { rolesOf } from '../../../core/governance/reader.ts'
+import { pageOf } from './page-of.ts'
+import { isStrict } from '../../../core/governance/access.ts'
+
+/** API keys: the principal of each, and which there are. Never a key itself. */
+export function createKeyReads(
+  { view }: Pick<Leader, 'view'>,
+  clock: Clock,
+): Pick<Control, 'authenticate' | 'principalOf' | 'apiKeys'> {
+  return {
+    authenticate: apiKey => principalOfKey(view, apiKeyDigest(apiKey), clock.wallMs()),
+    principalOf: holder => principalOf(view, holder, clock.wallMs()),
+    apiKeys: (page, keep = () => true) =>
+      pageOf(
+        {
+          items: keyViews(view, clock.wallMs()).filter(({ id }) => keep(id)),
+          keyOf: ({ id }) => id,
+          view: one => one,
+        },
+        page,
+      ),
+  }
+}
+
+function principalOf(view: StateView, holder: Holder, wallMs: number): Admitted | undefined {
+  const found =
+    'person' in holder
+      ? principalOfPerson(view, holder.person)
+      : principalOfKey(view, holder.keyDigest, wallMs)
+  const isSignedOut = holder.locks !== undefined && holder.locks !== (found?.locks ?? 0)
+  return isSignedOut ? undefined : found
+}
+
+/**
+ * The principal of the API key with this digest, or undefined. Digests are compared in constant time and all of them,
+ * so that the answer's duration tells nothing of them.
+ */
+function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Admitted | undefined {
+  const given = Buffer.from(keyDigest, 'hex')
+  let found: Admitted | undefined
+  const compare = (digest: string, name: string, scopes: readonly string[], person?: string): void => {
+    const known = Buffer.from(digest, 'hex')
+    if (known.length !== given.length || !timingSafeEqual(known, given)) return
+    const isOut = person !== undefined && isLockedOut(view, person)
+    found = isOut ? undefined : { principal: `key/${name}`, scopes, ...locksOf(view, person) }
+  }
+  for (const { id, digest, scopes } of firstKeys(view)) compare(digest, id, scopes)
+  for (const record of view.list('key')) {
+    const { name, person = name, digest, readOnly, expiresAtMs } = contextOf(record)
+    if (isDone(record) || isOver(expiresAtMs, wallMs)) continue
+    compare(digest, name, [readOnly ? 'read' : 'admin'], person)
+  }
+  return found
+}
+
+/** The principal of a person who signed in; undefined when no team takes them in. */
+function principalOfPerson(view: StateView, name: string): Admitted | undefined {
+  const principal = personAddress(name)
+  if (personOf(view, principal).teams.size === 0) return undefined
+  const warning = warningFor(view, name)
+  return {
+    principal,
+    scopes: ['admin'],
+    ...locksOf(view, name),
+    ...(warning === undefined ? {} : { warning }),
+  }
+}
+
+/** Of teams that somebody keeps for a while although the provider does not say any more that they are in them. */
+function warningFor(view: StateView, name: string): string | undefined {
+  const record = currentRecord(view, name)
+  const { toldAtMs, issuedAtMs = 0 } = (record && contextOf(record)) ?? {}
+  if (toldAtMs === undefined || toldAtMs >= issuedAtMs) return undefined
+  const day = (ms: number): string => isoTime(ms).slice(0, 10)
+  return `The identity provider no longer includes your groups in its tokens. Your team memberships date from ${day(toldAtMs)} and expire on ${day(toldAtMs + UNTOLD_MS)}. Its administrator can configure it to send only the groups that are assigned to the application, or use app roles.`
+}
+
+/** As `principalOfPerson`, of somebody as a token tells of them. Throws when they were locked out. */
+export function principalOfVouched(view: StateView, vouched: Vouched): Admitted | undefined {
+  const { name, record } = recognise(view, vouched)
+  if (record === undefined || !isIn(record, 'locked')) return principalOfPerson(view, name)
+  const message = `${record.address} is locked out. An admin can restore access with: konor key allow ${record.address}`
+  throw new KonorError('KONOR_API_LOCKED_OUT', message)
+}
+
+function locksOf(view: StateView, name: string | undefined): Pick<Admitted, 'locks'> {
+  const record = name === undefined ? undefined : currentRecord(view, name)
+  const { locks } = (record && contextOf(record)) ?? {}
+  return locks === undefined ? {} : { locks }
+}
+
+function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
+  const first = firstKeys(view).map(({ id, scopes }): ApiKeyView => ({
+    id,
+    state: 'active',
+    readOnly: !scopes.includes('admin'),
+    teams: [],
+    by: 'system',
+  }))
+  const others = view.list('key').map((record): ApiKeyView => {
+    const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by } = contextOf(record)
+    return {
+      id: name,
+      state: isDone(record) ? 'revoked' : isOver(expiresAtMs, wallMs) ? 'expired' : 'active',
+      readOnly,
+      teams,
+      ...(person === undefined ? {} : { person }),
+      by,
+      createdAt: isoTime(createdAtMs),
+      ...(expiresAtMs === null ? {} : { expiresAt: isoTime(expiresAtMs) }),
+    }
+  })
+  const lockedOut = view
+    .list('person')
+    .filter(record => isIn(record, 'locked'))
+    .map((record): ApiKeyView => {
+      const { name, lockedBy = '', lockedAtMs = 0 } = contextOf(record)
+      const since = { by: lockedBy, createdAt: isoTime(lockedAtMs) }
+      return { id: personAddress(name), state: 'revoked', readOnly: false, teams: [], person: name, ...since }
+    })
+  return [...first, ...others, ...lockedOut].sort((a, b) => (a.id < b.id ? -1 : 1))
+}
+
+function firstKeys(view: StateView): ClusterContext['keys'] {
+  return contextAt(view, CLUSTER)?.keys ?? []
+}
+
+function isOver(expiresAtMs: number | null, wallMs: number): boolean {
+  return expiresAtMs !== null && wallMs >= expiresAtMs
+}
+
+export function whoView(
+  view: StateView,
+  { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
+): WhoView {
+  const { teams, isOperator } = personOf(view, principal)
+  const isReader = !scopes.includes('admin')
+  const warning =
+    kindOf(principal as Address) === 'person' ? warningFor(view, restOf(principal as Address)) : undefined
+  return {
+    name: restOf(principal as Address),
+    kind: kindOf(principal as Address),
+    teams: [...teams].filter(team => team !== EVERYONE).sort(),
+    roles: rolesOf(view, principal, isReader),
+    elsewhere: isStrict(view) && !isOperator ? 'none' : isReader ? 'viewer' : 'admin',
+    ...(isStrict(view) && { strictAccess: true }),
+    ...(warning === undefined ? {} : { warning }),
+  }
+}

@@ -1,0 +1,99 @@
+import test, { type ExecutionContext } from 'ava'
+import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { routes } from '../../../core/leader/commands/routes.ts'
+import { sharedMachines } from '../../../core/leader/charts.ts'
+import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
+import { Kernel, Trail } from '../../../core/kernel/kernel.ts'
+import { encodeState } from '../../../core/kernel/state-codec.ts'
+import { stateAt } from '../../../core/replay/open-replay.ts'
+import type { ReplayedJournal } from '../../../core/replay/replay.ts'
+import { PAST_STATES_MAX, PAST_WAITING_MAX, PastStates, REPLAYS_MAX } from './past-states.ts'
+
+/** As a central does, but leaves a state behind every few records. */
+async function follow(journal: ReplayedJournal): Promise<Kernel> {
+  const kernel = new Kernel(sharedMachines(), routes, new Trail(40, 400))
+  for await (const record of journal.read(1, (await journal.head()).seq)) kernel.replay(record)
+  return kernel
+}
+
+/** A journal with some history, and from where each replay of it began to read. */
+async function watched(t: ExecutionContext) {
+  const engine = await TestEngine.start()
+  t.teardown(() => engine.stop())
+  for (let n = 0; n < 100; n++) await engine.apply(declare(`v${n}`))
+  await engine.quiet()
+  const begun: number[] = []
+  const { journal, clock } = engine
+  const reading: ReplayedJournal = {
+    head: () => journal.head(),
+    getCheckpoint: seq => journal.getCheckpoint(seq),
+    read(fromSeq, toSeq) {
+      begun.push(fromSeq)
+      return journal.read(fromSeq, toSeq)
+    },
+  }
+  return {
+    past: new PastStates(reading, clock),
+    reading,
+    clock,
+    journal,
+    begun,
+    last: engine.leader.position.seq,
+  }
+}
+
+test('readers that ask for one moment at once share its replay; later ones go on from what is at hand', async t => {
+  const { past, begun, last } = await watched(t)
+  const middle = last - 20
+  const [one, other] = await Promise.all([past.at(middle), past.at(middle)])
+  t.is(one, other)
+  t.is(await past.at(middle), one)
+  t.deepEqual(begun, [1])
+  await past.at(last)
+  t.deepEqual(begun, [1, middle + 1])
+  t.is(one.position.seq, middle, 'what was kept stands where it stood')
+  await past.at(last - 10)
+  t.true((begun.at(-1) ?? 0) > middle, 'from a state that was left on the way')
+})
+
+test('a slider that goes back and forth sees what a replay from the start gives', async t => {
+  const { past, journal, begun, last } = await watched(t)
+  const seqs = Array.from({ length: last }, (_, index) => last - index)
+  for (const seq of [...seqs, ...seqs.slice(0, 2 * PAST_STATES_MAX).toReversed()]) {
+    const { state } = await past.at(seq)
+    if (seq % 7 === 0) t.deepEqual(encodeState(state), encodeState((await stateAt(journal, seq)).state))
+  }
+  t.true(begun.filter(from => from === 1).length < last / 10, 'few of them from the start')
+})
+
+test('the first look back goes on from a state that central left on its way, and sees what a replay gives', async t => {
+  const { reading, clock, journal, begun, last } = await watched(t)
+  const kernel = await follow(journal)
+  const past = new PastStates(reading, clock, kernel)
+  const seq = last - 30
+  const { state } = await past.at(seq)
+  t.true((begun[0] ?? 0) > seq - 40, `it began to read at ${begun[0]}`)
+  t.deepEqual(encodeState(state), encodeState((await stateAt(journal, seq)).state))
+  t.is(kernel.past(1), undefined, 'a trail goes back so far and no further')
+  t.is(kernel.position.seq, last)
+  await past.at(1)
+  t.is(begun.at(-1), 1)
+})
+
+test('a moment that nobody waits for any more is not replayed; too many are refused', async t => {
+  const { past, last } = await watched(t)
+  const [first, second] = [new AbortController(), new AbortController()]
+  const [left, stayed] = [past.at(last, first.signal), past.at(last, second.signal)]
+  first.abort()
+  t.is((await stayed).position.seq, last)
+  t.is((await left).position.seq, last)
+  await throwsCode(t, 'KONOR_REPLAY_STOPPED', past.at(1, AbortSignal.abort()))
+  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', past.at(last + 1))
+  const seqs = Array.from({ length: REPLAYS_MAX + PAST_WAITING_MAX }, (_, index) => index + 1)
+  const many = seqs.map(seq => past.at(seq))
+  await throwsCode(t, 'KONOR_REPLAY_BUSY', past.at(seqs.length + 1))
+  t.deepEqual(
+    (await Promise.all(many)).map(({ position }) => position.seq),
+    seqs,
+  )
+})

@@ -1,0 +1,91 @@
+import type { JobContext } from '../../../../actors/job/context.ts'
+import {
+  groupAddress,
+  jobAddress,
+  lockAddress,
+  policyRunAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
+import type { JobBlocker } from '../../../core/contract/job-blocker.ts'
+import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
+import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { stateText } from './look-up.ts'
+import { frozenJob } from './waits-for.ts'
+
+/** Queued jobs that are followed to find the job at the front. */
+const CHAIN_MAX = 16
+
+interface QueueWait {
+  readonly reason: string
+  readonly blockedBy?: JobBlocker
+}
+
+/** The job that holds the next lock that a job needs. */
+export function holderOf(view: StateView, { locks, held }: JobContext): string | undefined {
+  const resource = locks[held]
+  return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
+}
+
+/**
+ * What a queued job waits for, and the command that ends the wait. Undefined for any other job. The text quotes no
+ * process: the inspector turns commands in it into buttons.
+ */
+export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWait | undefined {
+  let wait = lockAwaited(view, record)
+  if (wait === undefined) return undefined
+  let reason = `waiting for the lock ${wait.resource}`
+  for (let depth = 1; wait.holder !== undefined; depth++) {
+    const holder: ActorRecord<'job'> = wait.holder
+    const job = contextOf(holder)
+    reason += `, held by job ${job.id}`
+    const group = wait.resource.slice('group/'.length)
+    const frozen = frozenJob(view, job)
+    if (frozen !== undefined)
+      return { reason: `${reason}, ${frozen}`, blockedBy: { job: job.id, group, command: 'konor thaw' } }
+    const next: LockWait | undefined = depth < CHAIN_MAX ? lockAwaited(view, holder) : undefined
+    if (next === undefined) {
+      const { activity, command } = activityOf(view, holder, group)
+      const end = command === undefined ? 'the wait ends automatically' : `to end the wait, run ${command}`
+      const blockedBy = { job: job.id, group, ...(command !== undefined && { command }) }
+      return { reason: `${reason}, which ${activity} (${end})`, blockedBy }
+    }
+    reason += `, which is waiting for the lock ${next.resource}`
+    wait = next
+  }
+  return { reason }
+}
+
+interface LockWait {
+  readonly resource: string
+  readonly holder: ActorRecord<'job'> | undefined
+}
+
+function lockAwaited(view: StateView, record: ActorRecord<'job'>): LockWait | undefined {
+  const job = contextOf(record)
+  const resource = job.locks[job.held]
+  if (!isIn(record, 'locking') || resource === undefined) return undefined
+  const holder = holderOf(view, job)
+  return { resource, holder: holder === undefined ? undefined : view.get(jobAddress(holder)) }
+}
+
+/** What the holder of a group's lock is doing, and the command that stops it. */
+function activityOf(
+  view: StateView,
+  holder: ActorRecord<'job'>,
+  name: string,
+): { readonly activity: string; readonly command?: string } {
+  const { id } = contextOf(holder)
+  if (isIn(holder, 'locking')) return { activity: 'is queued', command: `konor job cancel ${id}` }
+  if (!isIn(holder, 'rolling')) return { activity: 'is starting' }
+  const group = view.get(groupAddress(name))
+  if (group !== undefined && isIn(group, 'restoring')) return { activity: 'is rolling back' }
+  if (group === undefined || !isIn(group, 'rolling'))
+    return { activity: 'is rolling out to other groups', command: `konor job cancel ${id} --abort` }
+  const command = `konor rollout abort ${name}`
+  if (stateText(group) === 'rolling.paused') return { activity: 'is paused', command }
+  const { candidate, committed } = contextOf(group)
+  const revision = candidate?.revision ?? committed?.revision ?? 0
+  const run = view.get(policyRunAddress(name, revision))
+  if (run !== undefined && awaitsPerson(run)) return { activity: 'is waiting for promotion', command }
+  return { activity: `is rolling out revision ${revision}`, command }
+}

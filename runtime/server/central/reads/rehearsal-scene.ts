@@ -1,0 +1,108 @@
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
+import { freezeOf } from '../../../core/leader/lookups.ts'
+import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import {
+  type NodeShape,
+  type PolicyShape,
+  policyShape,
+  shapesOf,
+} from '../../../core/rehearsals/rehearsal-spec.ts'
+import type { RehearsalScene } from '../../../core/rehearsals/rehearsals.ts'
+import { namedBy } from '../../../../policies/resolve-policy.ts'
+import { livenessOf } from './look-up.ts'
+
+/**
+ * What of the cluster a change concerns, without its values: the groups whose content it moves, with their
+ * policies as declared now, and the nodes that they count, as the journal knows them. `diff` is of these
+ * documents. Throws `KONOR_REHEARSAL_NOTHING` when no node would notice.
+ */
+export function rehearsalScene(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+  diff: DiffView,
+): RehearsalScene {
+  const moved = new Set(diff.groups.flatMap(({ group, changes }) => (changes.length > 0 ? [group] : [])))
+  const contexts = view
+    .list('group')
+    .filter(record => !isDone(record))
+    .map(record => ({ context: contextOf(record), isRolling: isIn(record, 'rolling') }))
+    .filter(({ context }) => moved.has(context.name))
+  const groups = contexts.map(({ context: { name, sets, policy } }) => ({ name, sets, policy }))
+  const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
+  if (nodes.length === 0)
+    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
+  const declared = shapesOf(documents)
+  const layered = new Set(groups.flatMap(({ sets }) => sets))
+  const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
+  const regrouped = declared.groups.filter(({ name }) => moved.has(name))
+  // What a group begins to layer is new to it, whether or not it was declared before.
+  const added = regrouped.flatMap(({ sets }) => sets).filter(path => !layered.has(path))
+  const paths = changed.filter(path => layered.has(path))
+  return {
+    topology: { policies: policiesOf(view, groups), groups, nodes },
+    change: {
+      policies: declared.policies,
+      groups: regrouped,
+      paths: [...new Set([...paths, ...added])],
+    },
+    notes: notesOf(view, contexts),
+  }
+}
+
+/** The policies of these groups, and those that they hand over to; what follows comes before what names it. */
+function policiesOf(view: StateView, groups: readonly { readonly policy: string }[]): readonly PolicyShape[] {
+  const names = new Set(groups.map(({ policy }) => policy))
+  const shapes: PolicyShape[] = []
+  // A set is read on to what is added meanwhile.
+  for (const name of names) {
+    const record = view.get(policyAddress(name))
+    if (record === undefined || isDone(record)) continue
+    const shape = policyShape(contextOf(record))
+    for (const next of namedBy(shape.with)) names.add(next)
+    shapes.unshift(shape)
+  }
+  return shapes
+}
+
+/** The nodes that the groups count: none that drains or is absent. */
+function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
+  const processes = new Map<string, Record<string, number>>()
+  const missing = new Map<string, readonly string[]>()
+  for (const group of groups) {
+    for (const record of view.listBelow(`sub/${group}/`)) {
+      if (!isIn(record, 'following')) continue
+      const { node, processes: count, programs } = contextOf(record)
+      const known = processes.get(node) ?? {}
+      known[group] = count
+      processes.set(node, known)
+      if (programs === 'missing') missing.set(node, [...(missing.get(node) ?? []), group])
+    }
+  }
+  return view.list('node').flatMap(record => {
+    const { name, labels } = contextOf(record)
+    const own = processes.get(name)
+    if (own === undefined || isDone(record)) return []
+    const missingIn = missing.get(name)
+    const shape = { name, liveness: livenessOf(record), groups: own, ...(missingIn && { missingIn }) }
+    return [Object.keys(labels).length === 0 ? shape : { ...shape, labels }]
+  })
+}
+
+function notesOf(
+  view: StateView,
+  groups: readonly { readonly context: GroupContext; readonly isRolling: boolean }[],
+): readonly string[] {
+  return [
+    ...(freezeOf(view) !== null ? ['the cluster is frozen: an apply would wait for a thaw'] : []),
+    ...groups.flatMap(({ context: { name }, isRolling }) =>
+      isRolling
+        ? [`${name} has a rollout in progress: the rehearsal starts from its committed revision`]
+        : [],
+    ),
+  ]
+}

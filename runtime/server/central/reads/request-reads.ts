@@ -1,0 +1,75 @@
+import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
+import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Control } from '../../../core/contract/control.ts'
+import type { RequestContent } from '../../../core/contract/writes.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import type { RequestView } from '../../../core/contract/request-views.ts'
+import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { notFound, stateText } from './look-up.ts'
+import { pageOf } from './page-of.ts'
+
+/** Longer manifests are told of a single request only: a page would be as long as all of them. */
+const LISTED_LENGTH_MAX = 1024 * 1024
+
+/** Requests to change configuration, the newest first: their ids rise with time. */
+export function createRequestReads(
+  { view }: Pick<PositionedState, 'view'>,
+  blobs: DecodedBlobs,
+): Pick<Control, 'request' | 'requests'> {
+  return {
+    async request(id) {
+      const record = view.get(requestAddress(id))
+      if (record === undefined) throw notFound('request', id)
+      return requestView(record, blobs)
+    },
+    async requests(page, { state, keep = () => true }) {
+      const items = view
+        .list('proposal')
+        .filter(record => state === undefined || stateText(record) === state)
+        .filter(record => keep(contextOf(record)))
+        .toReversed()
+      const keyOf = (record: ActorRecord<'proposal'>): string => contextOf(record).id
+      const found = pageOf({ items, newestFirst: true, keyOf, view: record => record }, page)
+      const views: RequestView[] = []
+      // One after the other: the manifests of a whole page may be larger than the memory.
+      for (const record of found.items) views.push(listed(await requestView(record, blobs)))
+      return { ...found, items: views }
+    },
+  }
+}
+
+function listed({ documents, ...view }: RequestView): RequestView {
+  return documents === undefined || documents.length > LISTED_LENGTH_MAX ? view : { ...view, documents }
+}
+
+async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs): Promise<RequestView> {
+  const context = contextOf(record)
+  const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
+  const { changes, sources } = (await blobs.get(content)) as unknown as RequestContent
+  return {
+    id,
+    title,
+    state: stateText(record) as RequestView['state'],
+    author: authors[0] ?? '',
+    authors,
+    changes,
+    ...(sources.length === 0 ? {} : { documents: sources.map(({ text }) => text).join('\n---\n') }),
+    plan: { digest: plan },
+    approvals: approvals.map(({ by, digest, atMs }) => ({ by, digest, at: isoTime(atMs) })),
+    needed,
+    ...(context.affects && { affects: context.affects }),
+    base: Object.fromEntries(Object.entries(base).map(([address, version]) => [nameIn(address), version])),
+    problems,
+    ...(reason === null ? {} : { reason }),
+    ...(job === null ? {} : { job }),
+    createdAt: isoTime(context.createdAtMs),
+    changedAt: isoTime(context.changedAtMs),
+  }
+}
+
+/** A ConfigSet is known by its path, anything else by its address. */
+function nameIn(address: string): string {
+  return address.startsWith('configset/') ? `/${restOf(address as Address)}` : address
+}

@@ -1,0 +1,114 @@
+import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
+import type { ProgramReport } from '../../../../actors/vocabulary/report.ts'
+import type { Revision } from '../../../../actors/vocabulary/revision.ts'
+import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+
+/** Blockers that one sentence names. The rest are counted. */
+const NAMED_MAX = 3
+
+interface Blocker {
+  readonly text: string
+  /** The command that ends the wait, where waiting longer may not. */
+  readonly remedy?: string
+  /** The candidate may be the cause. No other remedy is offered then, because it could release the candidate. */
+  readonly isSuspect?: boolean
+}
+
+/**
+ * The nodes and processes that have the candidate and hold up its rollout, with the command that ends the wait:
+ * `billing on n3 is gone since 2026-12-21 02:38 UTC (if it will not return: konor node forget n3 billing --group web)`.
+ *
+ * @param isBakeOver the bake time has passed, so every process that is still baking holds up the rollout.
+ */
+export function rolloutBlockers(
+  view: StateView,
+  rollout: RolloutContext,
+  isBakeOver: boolean,
+): string | undefined {
+  const blockers = view
+    .listBelow(`sub/${rollout.group}/`)
+    .filter(record => isIn(record, 'following'))
+    .map(record => contextOf(record))
+    .filter(sub => !['pending', 'rejected'].includes(phaseFor(sub, rollout)))
+    .flatMap(sub => blockersOn(sub, rollout.revision, isBakeOver))
+    .toSorted((one, other) => rankOf(one) - rankOf(other))
+  const [first] = blockers
+  if (first === undefined) return undefined
+  const named = blockers.slice(0, NAMED_MAX).map(({ text }) => text)
+  const more = blockers.length > NAMED_MAX ? [`${blockers.length - NAMED_MAX} more`] : []
+  const remedy = first.remedy === undefined ? '' : ` (${first.remedy})`
+  return `${[...named, ...more].join(', ')}${remedy}`
+}
+
+function rankOf({ isSuspect, remedy }: Blocker): number {
+  return isSuspect === true ? 0 : remedy === undefined ? 2 : 1
+}
+
+function blockersOn(
+  { group, node, offline, known = [], rebakeMs }: SubscriptionContext,
+  candidate: Revision,
+  isBakeOver: boolean,
+): readonly Blocker[] {
+  if (offline)
+    return [
+      { text: `node ${node} is offline`, remedy: `if it will not return, run konor node remove ${node}` },
+    ]
+  // The agent lists instances with a problem first.
+  const processes = known.filter(
+    (one, index) => known.findIndex(({ process }) => process === one.process) === index,
+  )
+  const blockers = processes.flatMap((one): Blocker[] => {
+    const { process, baking = false, restarts = 0 } = one
+    const restarted = `${process} on ${node} restarted ${restarts === 1 ? 'once' : `${restarts} times`}`
+    const suspect = {
+      isSuspect: true,
+      remedy: `to roll back, run konor rollout abort ${group}. If the change is not the cause, restart the process`,
+    }
+    if (hasCrashed(one, candidate))
+      return [
+        {
+          text: `${process} on ${node} crashed after the change and has been down since ${timeOf(one)}`,
+          ...suspect,
+        },
+      ]
+    if (one.state === 'gone' && restarts > 1)
+      return [{ text: `${restarted} and has been down since ${timeOf(one)}`, ...suspect }]
+    if (isAbsent(one))
+      return [
+        {
+          text: absenceOf(one, node),
+          remedy: `if it will not return, run ${forgetCommand(node, process, group)}`,
+        },
+      ]
+    if (baking && restarts > 0) return [{ text: restarted }]
+    return baking && isBakeOver ? [{ text: `${process} on ${node} started late` }] : []
+  })
+  if (rebakeMs === undefined) return blockers
+  return [...blockers, { text: `node ${node} is baking again because a process was forgotten` }]
+}
+
+function hasCrashed({ state, revision, baking, crashes = 0 }: ProgramReport, candidate: Revision): boolean {
+  if (state !== 'gone') return false
+  // Agents count crashes only during a bake. Outside one, a process that stops cleanly is not listed with a revision.
+  return baking === true ? crashes > 0 : revision === candidate
+}
+
+function absenceOf(one: ProgramReport, node: string): string {
+  const { process, state, instance } = one
+  if (instance === '') return `${process} is not running on ${node}`
+  return `${process} on ${node} has been ${state === 'gone' ? 'down' : 'unable to receive changes'} since ${timeOf(one)}`
+}
+
+function timeOf({ sinceMs }: ProgramReport): string {
+  return `${isoTime(sinceMs).slice(0, 16).replace('T', ' ')} UTC`
+}
+
+/** A process chooses its own name, and people paste the command into a shell. */
+function forgetCommand(node: string, process: string, group: string): string {
+  if (/^\w[\w.@:/-]*$/.test(process)) return `konor node forget ${node} ${process} --group ${group}`
+  return `konor node forget ${node} --group ${group} -- '${process.replaceAll("'", `'\\''`)}'`
+}

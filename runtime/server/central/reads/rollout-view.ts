@@ -1,0 +1,123 @@
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Cohort, Reach } from '../../../../actors/vocabulary/cohort.ts'
+import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../../actors/vocabulary/counts.ts'
+import { ownChartName } from '../../../../policies/kit/policy-chart.ts'
+import { decidingOf } from '../../../../policies/vocabulary/guards.ts'
+import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
+import { freezeOf } from '../../../core/leader/lookups.ts'
+import type { RolloutView, WaveView } from '../../../core/contract/views.ts'
+import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { frozenGroup, waitsFor } from './waits-for.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { stateText } from './look-up.ts'
+
+/** A moment in journal time and on the wall: what turns a journaled deadline into a time of day. */
+export interface TimeReference {
+  readonly timeMs: number
+  readonly wallMs: number
+}
+
+/**
+ * The rollout under way in a group: of its candidate, or of what just committed until that has settled.
+ * `until` is an estimate: journal time stands still while nobody leads.
+ *
+ * @param absent nodes of the group that no counter has.
+ */
+export function rolloutView(
+  view: StateView,
+  group: GroupContext,
+  now: TimeReference,
+  absent: number,
+): RolloutView | undefined {
+  const revision = group.candidate?.revision ?? group.tracked
+  if (revision === null) return undefined
+  const record = view.get(rolloutAddress(group.name, revision))
+  if (record === undefined) return undefined
+  const rollout = contextOf(record)
+  const run = view.get(policyRunAddress(group.name, revision))
+  const waiting =
+    (group.candidate === null ? undefined : frozenGroup(view, group)) ??
+    (run === undefined || isDone(run) ? undefined : waitsFor(view, run, absent))
+  // While the cluster is frozen, the end of the rollout cannot be estimated.
+  const dueMs =
+    freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])
+  const until = dueMs === undefined ? undefined : isoTime(now.wallMs + dueMs - now.timeMs)
+  return {
+    revision,
+    state: rollout.paused ? 'paused' : stateText(record),
+    policy: rollout.policy?.name ?? group.policy,
+    by: (rollout.programs?.known ?? 0) > 0 ? 'programs' : 'agents',
+    ...doubtOf(view, rollout),
+    phase: stateText(run ?? record),
+    job: rollout.job,
+    counts: {
+      ...rollout.counts,
+      has: servedOf(rollout.counts),
+      applied: decidingOf(rollout).applied,
+      programs: rollout.programs?.known ?? 0,
+    },
+    ...(rollout.reason === null ? {} : { reason: rollout.reason }),
+    ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
+    ...(waiting === undefined ? {} : { waitsFor: waiting }),
+    ...(group.candidate !== null && (freezeOf(view) !== null || (run !== undefined && awaitsPerson(run)))
+      ? { needsPerson: true as const }
+      : {}),
+    startedAt: isoTime(rollout.startedAtMs),
+    ...(until === undefined ? {} : { until, deadlineAt: until }),
+  }
+}
+
+/** Of the policy as it is declared now, and only while that is the machine which this rollout runs. */
+function doubtOf(view: StateView, { policy }: RolloutContext): Pick<RolloutView, 'unproved'> {
+  const { machine, unverified, bounded } = (policy && contextAt(view, policyAddress(policy.name))) ?? {}
+  const unproved = unverified === undefined ? bounded : `unverified: ${unverified}`
+  return unproved === undefined || machine === undefined || ownChartName(machine) !== policy?.chart
+    ? {}
+    : { unproved }
+}
+
+/** How far the nodes have come that may have the candidate so far. */
+function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
+  const { wave, of, to, members, counts } = cohort
+  const offered = members === null ? rollout.counts : (counts ?? NO_COUNTS)
+  const isByPrograms = (rollout.programs?.known ?? 0) > 0
+  const deciding = isByPrograms ? (members === null ? rollout.programs : cohort.programs) : offered
+  return {
+    index: wave,
+    of,
+    target: reachText(to),
+    nodes: offered.nodes,
+    has: servedOf(offered),
+    applied: appliedOf(deciding ?? offered),
+    failed: failedOf(offered),
+  }
+}
+
+/** Nodes that are there, and whose agents serve it. */
+function servedOf({ activated, activatedOffline, applied, appliedOffline }: Counts): number {
+  return activated - activatedOffline + applied - appliedOffline
+}
+
+/** `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
+export function reachText(to: Reach, noun = 'node'): string {
+  if (typeof to === 'number') return to === 1 ? `1 ${noun}` : `${to} ${noun}s`
+  if (typeof to === 'string') return to
+  if (!('where' in to)) return `${reachText(to.count, noun)} for each ${to.perLabel}`
+  return Object.entries(to.where)
+    .map(([label, value]) => `${label}=${value}`)
+    .join(',')
+}
+
+/** Deadlines by which a policy only looks again: at its canaries, or at the calendar. */
+const LOOKS = /^xstate\.after\.(checkEvery|calendar)\./
+
+function firstDueMs(records: readonly ActorRecord[]): number | undefined {
+  const due = records
+    .filter(record => !isDone(record))
+    .flatMap(({ deadlines }) => Object.entries(deadlines))
+    .flatMap(([timer, { dueMs }]) => (LOOKS.test(timer) ? [] : [dueMs]))
+  return due.length === 0 ? undefined : Math.min(...due)
+}

@@ -1,0 +1,97 @@
+import { type SchemaAt, schemaFor } from '../../../core/governance/schemas.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Evaluator, Task, TaskKind, TaskOutput } from '../../../core/manifest/evaluation.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
+import { hasNotes } from '../../../core/manifest/schema-notes.ts'
+import { entryOf } from '../../../core/manifest/value-schema.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+
+const DAY_MS = 24 * 60 * 60 * 1_000
+
+/** Key → what its schema has against the value that is there. */
+export type Warnings = Readonly<Record<string, string>>
+
+/** The wall time of the version in which a key got its value. */
+export type ChangedAtMs = (key: string) => number
+
+export interface SchemaReading {
+  readonly view: StateView
+  readonly evaluator: Evaluator
+}
+
+type Cache<Kind extends TaskKind> = WeakMap<
+  Entries,
+  { readonly schema: SchemaAt['schema']; readonly output: Promise<TaskOutput<Kind>> }
+>
+
+const cachedNotes: Cache<'notes'> = new WeakMap()
+const cachedMisfits: Cache<'misfits'> = new WeakMap()
+
+/** Entries that are too old for their schema, or that should be sealed and are plain: a person has to change them. */
+export async function valueWarnings(
+  { view, evaluator }: SchemaReading,
+  path: string,
+  entries: Entries,
+  changedAtMs: ChangedAtMs,
+  nowMs: number,
+): Promise<Warnings> {
+  const schema = schemaFor(view, path)?.schema
+  if (schema === undefined || !hasNotes(schema)) return {}
+  const task = { kind: 'notes', input: { schema, keys: Object.keys(entries) } } as const
+  const notes = await evaluateOnce(evaluator, cachedNotes, { path, entries }, task)
+  if ('exceeded' in notes) return {}
+  const found = Object.entries(entries).flatMap(([key, value], index) => {
+    const { isEncrypted, rotationDays } = notes[index] ?? {}
+    const days = Math.floor((nowMs - changedAtMs(key)) / DAY_MS)
+    const texts = [
+      ...(isEncrypted && !isSealed(value)
+        ? [
+            'was stored as plaintext before its schema required sealing: change the value, because the old one remains in the history',
+          ]
+        : []),
+      ...(rotationDays !== undefined && days >= rotationDays
+        ? [`is ${days} days old, but its schema requires rotation every ${rotationDays} days`]
+        : []),
+    ]
+    return texts.length === 0 ? [] : [[key, texts.join('; ')] as const]
+  })
+  return Object.fromEntries(found)
+}
+
+/**
+ * All entries of a path that do not fit its schema, since it became stricter after they were declared. What is missing
+ * stands under the path of the schema.
+ */
+export async function misfitWarnings(
+  { view, evaluator }: SchemaReading,
+  path: string,
+  entries: Entries,
+): Promise<Warnings> {
+  const found = schemaFor(view, path)
+  if (found === undefined) return {}
+  const task = { kind: 'misfits', input: { schema: found.schema, entries, before: entries } } as const
+  const misfits = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
+  return Object.fromEntries(
+    misfits.map(({ pointer, message }) =>
+      pointer === ''
+        ? [found.at, message]
+        : [entryOf(pointer), `does not match schema ${found.at}: ${message}`],
+    ),
+  )
+}
+
+/** Entries are evaluated once for each schema, however often they are read. Reads share a turn by top-level path. */
+function evaluateOnce<Kind extends 'notes' | 'misfits'>(
+  evaluator: Evaluator,
+  cache: Cache<Kind>,
+  { path, entries }: { readonly path: string; readonly entries: Entries },
+  task: Task<Kind>,
+): Promise<TaskOutput<Kind>> {
+  const { schema } = task.input
+  const known = cache.get(entries)
+  if (known?.schema === schema) return known.output
+  const output = evaluator.forRequest(path.split('/', 2).join('/'))(task)
+  cache.set(entries, { schema, output })
+  output.catch(() => cache.delete(entries))
+  return output
+}

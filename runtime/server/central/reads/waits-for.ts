@@ -1,0 +1,116 @@
+import { type Need, needOf } from '../../../../policies/vocabulary/guards.ts'
+import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import { activeStates, guardsOf } from '../../../core/leader/awaits-person.ts'
+import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import type { JobContext } from '../../../../actors/job/context.ts'
+import { CLUSTER, groupAddress, jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { offeredOffline } from '../../../../actors/vocabulary/counts.ts'
+import { freezeOf } from '../../../core/leader/lookups.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { rolloutBlockers } from './rollout-blockers.ts'
+
+/**
+ * What a rollout waits for, as a sentence: told from the guards of the state that its policy is in, or else by what the
+ * chart says of that state, so that it is true of every policy. Undefined when there is nothing to say.
+ *
+ * @param absent nodes of the group that no counter has.
+ */
+export function waitsFor(
+  view: StateView,
+  run: ActorRecord<'policy-run'>,
+  absent: number,
+): string | undefined {
+  const context = contextOf(run)
+  const states = activeStates(run)
+  const guards = states.flatMap(guardsOf)
+  const need = guards.map(guard => needOf(guard, context)).find(one => one !== undefined)
+  const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
+  const blockers = blockersOf(view, context, isBakeOver)
+  if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
+    const parts = [described(states, context), blockers].filter(part => part !== undefined)
+    return parts.length === 0 ? undefined : parts.join(': ')
+  }
+  if (need.done >= need.nodes) return undefined
+  if (context.offered?.nodes === 0)
+    return context.counts.nodes === 0
+      ? 'the group has no nodes: the rollout continues when a node joins'
+      : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`
+  if (blockers !== undefined) return `${shortOf(need)}: ${blockers}`
+  return need.able < need.nodes ? outOfReach(need, context, absent) : shortOf(need)
+}
+
+/** The counters show whether the nodes have to be searched at all. */
+function blockersOf(
+  view: StateView,
+  { group, revision, counts }: PolicyContext,
+  isBakeOver: boolean,
+): string | undefined {
+  if (offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) === 0) return undefined
+  const rollout = contextAt(view, rolloutAddress(group, revision))
+  return rollout && rolloutBlockers(view, rollout, isBakeOver)
+}
+
+function described(states: readonly StateConfig[], context: PolicyContext): string | undefined {
+  const { group, calendar, verdict, findings = [] } = context
+  const said = states.find(({ description }) => description !== undefined)?.description
+  if (said === undefined) return undefined
+  const why = calendar?.open === false ? calendar.reason : null
+  const found =
+    verdict === undefined || verdict === null || findings.length === 0 ? [] : [findings.join('; ')]
+  const text = said.replaceAll(/`(konor rollout [a-z]+)`/g, (_, command: string) => `${command} ${group}`)
+  return [text, ...(why === null ? [] : [why]), ...found].join(': ')
+}
+
+function shortOf({ phase, nodes, done }: Need): string {
+  return `${phase} on ${done} of ${nodes} required ${nodes === 1 ? 'node' : 'nodes'}`
+}
+
+function outOfReach({ nodes }: Need, { group, counts }: PolicyContext, absent: number): string {
+  const live = counts.nodes - counts.offline
+  const gone = counts.offline + absent
+  const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected the revision`
+  const abort = `run konor rollout abort ${group}`
+  // Policies do without absent nodes, so only one that names a number can ask for more nodes than there are.
+  const way =
+    counts.offline > 0
+      ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${abort}`
+      : `Start more nodes, or ${abort} and lower the policy's node count`
+  const status = `${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}`
+  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${status}. ${way}`
+}
+
+function areOrIs(count: number): string {
+  return count === 1 ? 'is' : 'are'
+}
+
+/** Since when a freeze holds things up, and what ends it, as a sentence; undefined when there is none. */
+function freezeText(view: StateView): string | undefined {
+  const freeze = freezeOf(view)
+  if (freeze === null) return undefined
+  const since = isoTime(freeze.atMs).slice(0, 16).replace('T', ' ')
+  return `frozen since ${since} UTC by ${freeze.by} (to continue, run konor thaw)`
+}
+
+/** What a freeze holds up in a group: its candidate, or a job at the gate. What goes back is not held up. */
+export function frozenGroup(view: StateView, { name, candidate }: GroupContext): string | undefined {
+  const text = freezeText(view)
+  if (text === undefined || candidate !== null) return text
+  const waiting = contextAt(view, CLUSTER)?.waiting ?? []
+  const job = waiting.find(id => contextAt(view, jobAddress(id))?.groups.includes(name))
+  return job === undefined ? undefined : `job ${job} is waiting: ${text}`
+}
+
+/** Why a job stands still in a freeze: it waits at the gate, or some group has its candidate. */
+export function frozenJob(view: StateView, { id, outcomes }: JobContext): string | undefined {
+  const text = freezeText(view)
+  if (text === undefined) return undefined
+  const isAtGate = contextAt(view, CLUSTER)?.waiting.includes(id) === true
+  const isHeld = outcomes.some(
+    ({ group, outcome }) =>
+      outcome === 'pending' && contextAt(view, groupAddress(group))?.candidate?.job === id,
+  )
+  return isAtGate || isHeld ? text : undefined
+}

@@ -1,0 +1,101 @@
+import { type ChildProcess, fork } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Task } from '../../../core/manifest/evaluation.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import {
+  MEMORY_MB_MAX,
+  type Outcome,
+  type SandboxMessage,
+  type SandboxRequest,
+  tooSlow,
+} from './sandbox-limits.ts'
+
+const START_MS_MAX = 60_000
+/** A process stops a slow task itself. Central kills it only if it stays silent for this much longer. */
+const GRACE_MS = 30_000
+/** What a task costs its request when it kills its process. */
+const CRASH_COST_MS = 2_000
+/** A terminal or a service manager sends these to all processes of central. The task did not cause them. */
+const STOP_SIGNALS: ReadonlySet<string | null> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP'])
+
+/**
+ * One child process that evaluates tasks. A worker thread is not enough: V8 aborts the whole process when a thread
+ * allocates an array that is too large.
+ */
+export class SandboxProcess {
+  readonly #child: ChildProcess
+  readonly #clock: Clock
+  readonly #started: Promise<SandboxMessage>
+  #listener: ((message: SandboxMessage | undefined) => void) | undefined
+  #hasEnded = false
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#child = fork(fileURLToPath(new URL('sandbox-main.js', import.meta.url)), {
+      // The environment of central may hold secrets, and its output must not get what a crash prints.
+      env: {},
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      execArgv: [`--max-old-space-size=${MEMORY_MB_MAX}`],
+    })
+    this.#child.on('message', message => this.#listener?.(message as SandboxMessage))
+    this.#child.on('error', () => this.end())
+    this.#child.on('exit', (_, signal) => {
+      const isOutOfMemory = signal !== null && !STOP_SIGNALS.has(signal)
+      this.#end(
+        isOutOfMemory
+          ? { stopped: `evaluation exceeded ${MEMORY_MB_MAX} MB of memory`, tookMs: CRASH_COST_MS }
+          : undefined,
+      )
+    })
+    this.#started = this.#next(START_MS_MAX)
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded
+  }
+
+  /** Throws a retryable error if the process fails to start. */
+  async ready(): Promise<void> {
+    if (!('ready' in (await this.#started))) throw unavailable()
+  }
+
+  /** Throws a retryable error if the process ends for a reason other than the task. */
+  async run({ kind, input }: Task, limitMs: number): Promise<Outcome> {
+    if (this.#hasEnded) throw unavailable()
+    this.#child.send({ task: { kind, input }, limitMs } satisfies SandboxRequest)
+    const outcome = (await this.#next(limitMs + GRACE_MS)) as Outcome
+    // An interrupted task may have left the caches of the process inconsistent.
+    if ('stopped' in outcome) this.end()
+    return outcome
+  }
+
+  end(): void {
+    this.#end(undefined)
+  }
+
+  #end(outcome: Outcome | undefined): void {
+    this.#hasEnded = true
+    this.#child.kill('SIGKILL')
+    this.#listener?.(outcome)
+  }
+
+  #next(limitMs: number): Promise<SandboxMessage> {
+    return new Promise((resolve, reject) => {
+      const cancel = this.#clock.startTimer(limitMs, () =>
+        this.#end({ stopped: tooSlow(limitMs), tookMs: limitMs }),
+      )
+      this.#listener = message => {
+        this.#listener = undefined
+        cancel()
+        if (message === undefined) reject(unavailable())
+        else resolve(message)
+      }
+    })
+  }
+}
+
+export function unavailable(): KonorError {
+  const message = 'the process that evaluates rules and schemas is not available: try again'
+  return new KonorError('KONOR_ENGINE_QUEUE_FULL', message)
+}

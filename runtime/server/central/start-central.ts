@@ -1,0 +1,280 @@
+import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
+import { offlineNodes } from '../../monitoring/health/offline-nodes.ts'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { TlsFiles } from '../api/renew-certificate.ts'
+import type { Sessions } from '../api/sessions/sessions.ts'
+import { createMetrics } from '../api/metrics/create-metrics.ts'
+import type { Control } from '../../core/contract/control.ts'
+import type { Leader } from '../../core/leader/leader.ts'
+import { journalPaths } from '../../journal/journal-paths.ts'
+import { sqliteHistory } from '../../journal/sqlite-history.ts'
+import { SqliteJournal } from '../../journal/sqlite-journal.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { hasRoom } from '../../journal/sqlite/has-room.ts'
+import { WAL_PREALLOCATED_BYTES } from '../../journal/sqlite/write-ahead-log.ts'
+import { openStillDoor } from '../../journal/sqlite/still-door.ts'
+import { formatLinkAddress, parseLinkAddress } from '../../network/links/link.ts'
+import type { DhtOptions } from '../../network/links/swarm/load-hyperswarm.ts'
+import { createTcpTransport } from '../../network/links/tcp-link.ts'
+import type { Faults } from '../../lib/ports/fault-points.ts'
+import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
+import type { Reloads } from '../../lib/ports/reloads.ts'
+import { derivedSecret } from '../../lib/sealing/key-ring.ts'
+import { type ClusterKeys, clusterKeys } from './keys/cluster-keys.ts'
+import { closeAll, type Closers, type GossipDoor } from './compose-options.ts'
+import { feedGossipMetrics, feedMetrics } from './operations/feed-metrics.ts'
+import { readArrival } from './history/arrival-file.ts'
+import { startUpkeep } from './operations/journal-upkeep.ts'
+import { leadWithRoom, type RoomOptions } from './lead-with-room.ts'
+import { warnOfLost } from './reads/sealed-in-use.ts'
+import { watchOperations } from './operations/watch-operations.ts'
+import { WriteWatch } from './operations/write-watch.ts'
+import { CentralMember } from './membership/central-member.ts'
+import { checkAskers, type CheckSettings } from './open-checks.ts'
+import { openRest, openSessions, type RestOptions } from './open-rest.ts'
+import { openSwarm } from './open-swarm.ts'
+import { openRingFile, RING_FILE } from './keys/ring-file.ts'
+import { createThreadReader } from './writes/read-in-thread.ts'
+import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
+import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
+import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
+import { createSourceDisk } from '../../sources/source-disk.ts'
+import { openSandbox } from './sandbox/sandbox.ts'
+
+export interface CentralOptions extends RestOptions, CheckSettings {
+  readonly dataDir: string
+  /** `host:port` of the link; port 0 takes a free one. */
+  readonly link: string
+  /** `IP:PORT` of gossip, UDP and TCP. */
+  readonly gossip: string
+  /** How long the history of health is kept, and where alerts are sent. */
+  readonly analytics?: AnalyticsSettings
+  /** The keys that seal values; default: `values.keys` in the data directory. */
+  readonly valueKeysFile?: string
+  /** Applies to the cluster while this central leads. */
+  readonly access?: AccessMode | undefined
+  /** As `UpkeepOptions.keepHistoryMs`. */
+  readonly keepHistoryMs?: number
+  /** As `OperationsOptions.backupAgeMsMax`. */
+  readonly backupAgeMsMax?: number
+  /** What tokens tell agents to connect to; a wildcard bind needs it. */
+  readonly advertise?: string
+  /** Lets agents find this central through hyperswarm, too. */
+  readonly swarm?: DhtOptions
+  readonly tls?: TlsFiles
+  /** When the keys that seal values are read anew. */
+  readonly reloads?: Reloads
+  /** Takes the fleet over, whatever history it follows now. */
+  readonly takeOver?: boolean
+  readonly faults: Faults
+  /** Called when the central cannot lead any more; it should end then. */
+  onDeposed?(cause: unknown): void
+}
+
+export interface RunningCentral {
+  readonly httpUrl: string
+  readonly linkAddress: string
+  /** What agents are told to gossip with. */
+  readonly gossipAddress: string
+  readonly adminKeyFile: string
+  /** Everything that REST does, for embedding. */
+  readonly control: Control
+  /** Takes nothing new, lets what is under way become durable, takes a checkpoint. */
+  close(): Promise<void>
+}
+
+/**
+ * Starts a central: folds its journal, claims the next epoch in it, and only then opens its doors. Throws the
+ * journal's errors (`KONOR_JOURNAL_LOCKED`, `…_CORRUPT`, …), `KONOR_API_INSECURE_BIND`, `KONOR_LINK_LISTEN`.
+ */
+export async function startCentral(options: CentralOptions): Promise<RunningCentral> {
+  refuseUnreachable(options)
+  const onDeposed = (cause: unknown): void => {
+    if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING')) return options.onDeposed?.(cause)
+    // The fleet follows another central. This one has recorded that, and opens again as one that only looks.
+    opening = opening.then(async before => {
+      await before.close()
+      return (running = await startOnce({ ...options, takeOver: false }))
+    })
+    opening.catch((failure: unknown) => options.onDeposed?.(failure))
+  }
+  let opening = startOnce({ ...options, onDeposed })
+  let running = await opening
+  const close = async (): Promise<void> => (await opening.catch(() => undefined))?.close()
+  return new Proxy(running, { get: (_, name) => (name === 'close' ? close : Reflect.get(running, name)) })
+}
+
+async function startOnce(options: CentralOptions): Promise<RunningCentral> {
+  const closers: Closers = []
+  const close = (): Promise<void> => closeAll(closers)
+  try {
+    return await open(options, closers, close)
+  } catch (thrown) {
+    await close()
+    throw thrown
+  }
+}
+
+async function open(
+  options: CentralOptions,
+  closers: Closers,
+  close: () => Promise<void>,
+): Promise<RunningCentral> {
+  const { dataDir, advertise, keepHistoryMs, clock, random, logger, faults, version, kinds = KINDS } = options
+  const { journal, isNew } = await openJournal(options, closers)
+  const metrics = createMetrics(version)
+  const addresses = await gossipAddresses(options.gossip, advertise)
+  const writes = new WriteWatch(clock, metrics)
+  closers.push(() => writes.stop())
+  const keys = await clusterKeys(dataDir, { random, isNew })
+  const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
+  const reading = readsOnFullDisk(options, sessions, closers)
+  const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
+  const { control, leader, links, linkAddress, gossip } = await leadWithRoom(
+    {
+      journal,
+      keys,
+      ...(await ownSecrets(options, keys, isNew)),
+      arrival: readArrival(options),
+      transport: createTcpTransport(),
+      link: options.link,
+      ...(advertise === undefined ? {} : { advertise }),
+      version,
+      kinds,
+      ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      evaluator: openSandbox(clock, closers),
+      sourceDisk: createSourceDisk(dataDir),
+      clock,
+      random,
+      logger,
+      faults,
+      ...checkAskers(options, clock),
+      gossip: gossipDoor(options, addresses),
+      conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
+      tracer: options.tracer,
+      auditLog: options.auditLog,
+      analytics: await centralAnalytics(options, keys, metrics, closers),
+      ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
+      access: options.access,
+      onAppended: appended => writes.appended(appended),
+      onRefused: cause => writes.refused(cause),
+      healthChecks: () => [writes.check()],
+      onDeposed: cause => options.onDeposed?.(cause),
+    },
+    closers,
+    reading,
+  )
+  writes.follow(leader)
+  closers.push(keepUp(journal, options))
+  feedMetrics(metrics, leader, links)
+  if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
+  const rest = { control, metrics, sessions, tls, state: leader }
+  const { url: httpUrl } = await openRest(
+    { ...options, http: reading.address ?? options.http },
+    rest,
+    closers,
+  )
+  closers.push(await openSwarm(options, keys.keyPair.publicKey, links.address))
+  closers.push(await followAdminKey(options, { control, leader, secret: keys.tokenSecret }))
+  void warnOfLost(leader, leader.seals, logger)
+  const gossipAddress = gossip?.member.host.address ?? ''
+  return { httpUrl, linkAddress, gossipAddress, adminKeyFile: join(dataDir, 'admin.key'), control, close }
+}
+
+async function openJournal({ dataDir, faults, logger }: CentralOptions, closers: Closers) {
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  const journal = await SqliteJournal.open(dataDir, { faults })
+  closers.push(() => journal.close())
+  closers.push(await letOthersLook(journal, dataDir, logger))
+  return { journal, isNew: (await journal.head()).seq === 0 }
+}
+
+/** What is made at the first start, beside the keys of the cluster. */
+async function ownSecrets(
+  { dataDir, valueKeysFile, clock, random, reloads }: CentralOptions,
+  { tokenSecret }: ClusterKeys,
+  isBorn: boolean,
+) {
+  const file = valueKeysFile ?? join(dataDir, RING_FILE)
+  // A journal from elsewhere may be of several centrals that had no file: they sealed with the key of their cluster.
+  const older = isBorn ? [] : [derivedSecret(tokenSecret)]
+  const ring = await openRingFile({ file, clock, random, reloads, first: fresh => [...older, fresh] })
+  return { apiKey: await adminKey(dataDir, { random, isFirst: isBorn }), ring }
+}
+
+async function followAdminKey(
+  { dataDir, random, logger }: CentralOptions,
+  { control, leader, secret }: Pick<RunningCentral, 'control'> & { leader: Leader; secret: Uint8Array },
+): Promise<() => Promise<void>> {
+  const keep = async (): Promise<void> => {
+    const key = await adminKey(dataDir, { random, isFirst: false })
+    await keepAdminKey(dataDir, key, { control, view: leader.view, secret, logger })
+  }
+  await keep()
+  return whenKeyRotated(leader, keep, logger)
+}
+
+function gossipDoor(
+  { gossipPreset: preset = 'lan' }: CentralOptions,
+  addresses: GossipAddresses,
+): GossipDoor {
+  return { preset, open: boot => CentralMember.start({ ...boot, addresses, preset }) }
+}
+
+function keepUp(
+  journal: SqliteJournal,
+  { clock, logger, keepHistoryMs }: CentralOptions,
+): () => Promise<void> {
+  const kept = keepHistoryMs === undefined ? {} : { keepHistoryMs }
+  const upkeep = startUpkeep({ history: sqliteHistory(journal), clock, logger, ...kept })
+  return () => upkeep.stop()
+}
+
+/** REST without writes, until there is room for a first record; `address` is where it was then. */
+function readsOnFullDisk(
+  options: CentralOptions,
+  sessions: Sessions,
+  closers: Closers,
+): RoomOptions & { address?: string } {
+  const { dataDir, version } = options
+  const reading: RoomOptions & { address?: string } = {
+    hasRoom: () => hasRoom(journalPaths(dataDir).directory, WAL_PREALLOCATED_BYTES),
+    async serveReads(control) {
+      const metrics = createMetrics(version)
+      const { tls } = watchOperations({ ...options, logger: silentLogger }, metrics, 'in-data-directory')
+      const rest = await openRest(options, { control, metrics, sessions, tls }, closers)
+      reading.address = new URL(rest.url).host
+      return () => rest.close()
+    },
+  }
+  return reading
+}
+
+/** Backups and verifications beside this central. It runs without them too: a path may be too long for a socket. */
+async function letOthersLook(
+  journal: SqliteJournal,
+  dataDir: string,
+  logger: Logger,
+): Promise<() => Promise<void>> {
+  try {
+    return await openStillDoor(journal.store, journalPaths(dataDir).door)
+  } catch (err) {
+    logger.warn({ err }, 'cannot open the backup socket; stop this central before you create a backup')
+    return async () => undefined
+  }
+}
+
+/** Agents cannot connect to a wildcard: what tokens say must be an address. */
+export function refuseUnreachable({ link, advertise }: CentralOptions): void {
+  const { host } = parseLinkAddress(link)
+  if (advertise === undefined && (host === '0.0.0.0' || host === '::')) {
+    throw new KonorError(
+      'KONOR_ENGINE_PLAINTEXT',
+      `agents cannot connect to ${link}: set --advertise to an address that they can reach`,
+    )
+  }
+  if (advertise !== undefined) formatLinkAddress(parseLinkAddress(advertise))
+}

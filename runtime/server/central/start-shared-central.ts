@@ -1,0 +1,392 @@
+import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
+import { offlineNodes } from '../../monitoring/health/offline-nodes.ts'
+import { createHmac } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
+import type { Sessions } from '../api/sessions/sessions.ts'
+import type { SealingLeader } from '../../core/leader/leader.ts'
+import type { GossipSockets } from '../../network/gossip/udp/gossip-sockets.ts'
+import { awaitJetStream } from '../../journal/jetstream/open-jetstream.ts'
+import type { JetStreamLogService } from '../../journal/jetstream/jetstream-log-service.ts'
+import type { NatsAddress } from '../../journal/jetstream/nats-address.ts'
+import type { StreamJournal } from '../../journal/stream/stream-journal.ts'
+import { KINDS } from '../../core/kinds/kinds.ts'
+import { createTcpTransport } from '../../network/links/tcp-link.ts'
+import type { KeyRing } from '../../lib/sealing/key-ring.ts'
+import { Seals } from '../../lib/sealing/seals.ts'
+import { centralAnalytics } from './central-analytics.ts'
+import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
+import { closeAll, type Closers } from './compose-options.ts'
+import { checkAskers } from './open-checks.ts'
+import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
+import { readArrival } from './history/arrival-file.ts'
+import { startUpkeep } from './operations/journal-upkeep.ts'
+import { CentralMember } from './membership/central-member.ts'
+import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
+import { createThreadReader } from './writes/read-in-thread.ts'
+import { openSharedRing } from './keys/ring-file.ts'
+import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
+import { openSwarm } from './open-swarm.ts'
+import { answerWhenLost } from './high-availability/answer-when-lost.ts'
+import {
+  CentralsBoard,
+  centralViews,
+  leaderCheck,
+  type CentralStatus,
+} from './high-availability/centrals-board.ts'
+import { HandOver } from './high-availability/hand-over.ts'
+import { holdGossipPort } from './high-availability/held-gossip-port.ts'
+import { LinkRelay } from './high-availability/link-relay.ts'
+import { demandPermissions, LogHealth } from './high-availability/log-health.ts'
+import { openSharedJournal } from './high-availability/open-shared-journal.ts'
+import { reachableLink, reachableUrl } from './high-availability/reachable-addresses.ts'
+import { feedRole } from './high-availability/feed-role.ts'
+import { SharedAdminKey } from './high-availability/shared-admin-key.ts'
+import { SharedSignOuts } from './high-availability/shared-sign-outs.ts'
+import { SwitchingControl } from './high-availability/switching-control.ts'
+import { type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
+import { warnOfLost } from './reads/sealed-in-use.ts'
+import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
+import { WriteWatch } from './operations/write-watch.ts'
+import { createSourceDisk } from '../../sources/source-disk.ts'
+import { openSandbox } from './sandbox/sandbox.ts'
+
+/** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
+const BIRTH_POLL_MS = 50
+
+export interface SharedCentralOptions extends CentralOptions {
+  readonly log: NatsAddress
+  /** What each server of the log may store. */
+  readonly serverBytesMax?: number
+  readonly clusterKeyFile: string
+  /** Nobody chose the port of gossip: where it is taken, any free one will do. */
+  readonly isGossipByDefault?: boolean
+  /** Where other centrals reach REST; default: what was bound. */
+  readonly advertiseHttp?: string
+}
+
+/**
+ * Starts one of several centrals on one log. Its doors are open whatever its role is: reads and events come from what
+ * it has folded, writes and agents are passed on to the leader. Resolves when the cluster is there and this central has
+ * a role in it. Throws as `startCentral`, and `KONOR_JOURNAL_UNREACHABLE`, `…_DENIED`, `…_UNSAFE`.
+ */
+export async function startSharedCentral(options: SharedCentralOptions): Promise<RunningCentral> {
+  refuseUnreachable(options)
+  const closers: Closers = []
+  const close = (): Promise<void> => closeAll(closers)
+  try {
+    const { logger, clock, random } = options
+    await mkdir(options.dataDir, { recursive: true, mode: 0o700 })
+    const keys = givenClusterKeys(options.clusterKeyFile)
+    const service = await awaitJetStream(options.log, `konor ${options.http}`, { clock, random, logger })
+    closers.push(() => service.close())
+    service.watchLoss(cause => options.onDeposed?.(cause))
+    await demandPermissions(service, clock)
+    const journal = await openSharedJournal(service, options, closers)
+    const isBorn = async (): Promise<boolean> => (await journal.head()).seq > 0
+    const ring = await openSharedRing(options.dataDir, options.valueKeysFile, keys.tokenSecret, {
+      clock,
+      random,
+      reloads: options.reloads,
+      isBorn,
+    })
+    return await new SharedCentral(options, { keys, ring, service, journal, closers }).start(close)
+  } catch (thrown) {
+    await close()
+    throw thrown
+  }
+}
+
+interface Parts {
+  readonly keys: ClusterKeys
+  readonly ring: KeyRing
+  readonly service: JetStreamLogService
+  readonly journal: StreamJournal
+  readonly closers: Closers
+}
+
+interface GossipPort {
+  readonly addresses: GossipAddresses
+  readonly sockets: GossipSockets
+}
+
+class SharedCentral {
+  readonly #options: SharedCentralOptions
+  readonly #parts: Parts
+  readonly #metrics: Metrics
+  readonly #operations: OperationsWatch
+  readonly #writes: WriteWatch
+  readonly #log: LogHealth
+  readonly #switching: SwitchingControl
+  readonly #board: CentralsBoard
+  readonly #adminKey: SharedAdminKey
+  #relay: LinkRelay | undefined
+  #replica: Replica | undefined
+  #roleSinceMs = 0
+  #handOver: HandOver | undefined
+  #url: string | undefined
+  #failure: unknown
+  #stopMetrics: () => void = () => {}
+
+  constructor(options: SharedCentralOptions, parts: Parts) {
+    const { clock, logger, version, serverBytesMax } = options
+    const { closers, service, keys } = parts
+    this.#options = options
+    this.#parts = parts
+    this.#metrics = createMetrics(version)
+    this.#log = new LogHealth({
+      service,
+      serverBytesMax,
+      clock,
+      logger,
+      metrics: this.#metrics,
+      onDenied: () => this.#letGoIfDenied(),
+    })
+    this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
+    this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
+    this.#board = new CentralsBoard({
+      service,
+      secret: keys.tokenSecret,
+      clock,
+      own: () => this.#status(),
+    })
+    this.#switching = new SwitchingControl({
+      current: () => this.#replica?.control,
+      clock,
+      version,
+      healthChecks: () => this.#healthChecks(),
+    })
+    const { control } = this.#switching
+    this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#replica })
+    closers.push(() => {
+      this.#writes.stop()
+      this.#log.stop()
+      this.#board.stop()
+    })
+  }
+
+  async start(close: () => Promise<void>): Promise<RunningCentral> {
+    const { dataDir, link, gossip, advertise, clock } = this.#options
+    const { closers } = this.#parts
+    const relay = await LinkRelay.open(link, () => this.#leaderLink())
+    this.#relay = relay
+    closers.push(() => relay.close())
+    closers.push(await openSwarm(this.#options, this.#parts.keys.keyPair.publicKey, relay.address))
+    const wanted = await gossipAddresses(gossip, advertise)
+    const held = await holdGossipPort(wanted.bind, this.#options.isGossipByDefault)
+    const addresses = { ...wanted, bind: held.address }
+    closers.push(() => held.close())
+    const rest = await this.#openRest()
+    const httpUrl = rest.url
+    this.#url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
+    const name = new URL(this.#url).host
+    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
+    this.#replica = replica
+    const forPeople = (leader: SealingLeader): SealingLeader => this.#forPeople(leader)
+    const handOver = new HandOver({ name, replica, board: this.#board, clock, forPeople })
+    this.#handOver = handOver
+    // What is under way is answered before the role ends.
+    closers.push(async () => {
+      await handOver.beforeEnding()
+      await rest.close()
+      await replica.close()
+    })
+    while (replica.view?.get(CLUSTER) === undefined) {
+      if (this.#failure !== undefined) throw this.#failure
+      await new Promise<void>(resolve => void clock.startTimer(BIRTH_POLL_MS, resolve))
+    }
+    const { ring, journal } = this.#parts
+    const { view } = replica
+    const upkeep = startUpkeep({
+      ...this.#options,
+      history: journal.history,
+      leads: () => replica.role === 'leads',
+    })
+    closers.push(() => upkeep.stop())
+    await this.#adminKey.keep()
+    void warnOfLost(
+      { view, getBlob: digest => journal.getBlob(digest) },
+      new Seals(ring),
+      this.#options.logger,
+    )
+    return {
+      httpUrl,
+      linkAddress: advertise ?? relay.address,
+      gossipAddress: addresses.advertise ?? held.address,
+      adminKeyFile: join(dataDir, 'admin.key'),
+      control: this.#switching.control,
+      close,
+    }
+  }
+
+  #openRest(): Promise<OpenRest> {
+    const parts: RestParts = {
+      control: this.#switching.control,
+      metrics: this.#metrics,
+      sessions: this.#openSessions(),
+      tls: this.#operations.tls,
+      state: this.#view(),
+      centrals: {
+        list: () => centralViews(this.#board.list(), this.#board.leader()),
+        urls: () => this.#board.urls(),
+        leads: () => this.#leads(),
+        leaderUrl: () => this.#board.leader()?.url,
+        seal: text => sealOf(this.#parts.keys, text),
+        refusal: () => this.#log.refusal(),
+        handOver: (caller, to) => this.#handOver?.asked(caller, to) ?? Promise.reject(noRole()),
+      },
+    }
+    return openRest(this.#options, parts, this.#parts.closers)
+  }
+
+  /** Good at every central: the key that seals them follows from the cluster's. */
+  #openSessions(): Sessions {
+    const { dataDir, clock, random } = this.#options
+    const { keys, service, closers } = this.#parts
+    const secret = keys.tokenSecret
+    return openSessions(dataDir, secret, clock, random, (saved, save) => {
+      const ended = new SharedSignOuts({ service, secret, clock, saved, save })
+      closers.push(ended.stop)
+      return ended
+    })
+  }
+
+  async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
+    const { advertise, clock, gossipPreset: preset = 'lan' } = this.#options
+    const { kinds = KINDS } = this.#options
+    const { keys, ring, journal, closers } = this.#parts
+    return composeReplica({
+      ...this.#options,
+      journal,
+      name,
+      arrival: readArrival(this.#options, journal),
+      keys,
+      ring,
+      apiKey: await this.#adminKey.read(),
+      ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      evaluator: openSandbox(clock, closers),
+      sourceDisk: createSourceDisk(this.#options.dataDir),
+      transport: relay.lending(createTcpTransport()),
+      link: relay.address,
+      ...(advertise === undefined ? {} : { advertise }),
+      addressesFor: own => this.#board.linkAddresses(own),
+      ...checkAskers(this.#options, clock),
+      gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
+      analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
+      conditions: [
+        ...this.#log.conditions,
+        ...this.#operations.conditions,
+        offlineNodes(clock),
+        expiringTokens(clock),
+      ],
+      onAppended: appended => this.#writes.appended(appended),
+      onRefused: cause => this.#writes.refused(cause),
+      leaderForPeople: leader => this.#forPeople(leader),
+      mayClaim: epoch => this.#mayClaim(name, epoch),
+      healthChecks: () => this.#healthChecks(),
+      onRole: role => this.#began(role),
+      onFailed: cause => {
+        this.#failure = cause
+        this.#options.onDeposed?.(cause)
+      },
+    })
+  }
+
+  #forPeople(leader: SealingLeader): SealingLeader {
+    return answerWhenLost(leader, {
+      isLost: () => this.#log.refusal() !== undefined,
+      clock: this.#options.clock,
+    })
+  }
+
+  /** A central that an admin did not name leaves the lead to the one that was named. */
+  #mayClaim(name: string, epoch: number): boolean {
+    return this.#log.unable === undefined && (this.#board.successorAfter(epoch) ?? name) === name
+  }
+
+  #began(role: ReplicaRole | undefined): void {
+    const composed = role === 'leads' ? this.#replica?.composed : undefined
+    this.#stopMetrics()
+    this.#stopMetrics = feedRole(this.#metrics, composed, () => this.#replica?.position)
+    this.#adminKey.watch(role && this.#replica?.folds)
+    if (role === undefined) return
+    this.#roleSinceMs = this.#options.clock.wallMs()
+    this.#writes.forget()
+    if (composed !== undefined) this.#writes.follow(composed.leader)
+    this.#switching.switched()
+    this.#board.tell()
+    // A permission may have gone while the claim was under way.
+    this.#letGoIfDenied()
+  }
+
+  #letGoIfDenied(): void {
+    if (this.#log.unable === undefined) return
+    this.#handOver
+      ?.stepDown()
+      .catch((err: unknown) => this.#options.logger.warn({ err }, 'could not step down gracefully'))
+  }
+
+  #leaderLink(): string | undefined {
+    if (this.#url === undefined || this.#relay === undefined) return undefined
+    return this.#board.leaderLinkFor({ name: new URL(this.#url).host, link: this.#agentsLink(this.#relay) })
+  }
+
+  /** Where agents reach it. */
+  #agentsLink({ address }: LinkRelay): string {
+    return this.#options.advertise ?? address
+  }
+
+  #leads(): boolean {
+    return this.#replica?.role === 'leads' && this.#handOver?.isUnderWay !== true
+  }
+
+  #status(): CentralStatus | undefined {
+    const position = this.#replica?.position
+    if (position === undefined || this.#url === undefined || this.#relay === undefined) return undefined
+    const unable = this.#log.unable ?? this.#replica?.unable
+    const successor = this.#handOver?.successor
+    return {
+      name: new URL(this.#url).host,
+      role: this.#leads() ? 'leading' : 'following',
+      epoch: position.epoch,
+      seq: position.seq,
+      url: this.#url,
+      link: this.#agentsLink(this.#relay),
+      ownLink: reachableLink(this.#url, this.#relay.address),
+      sinceMs: this.#roleSinceMs,
+      ...(unable === undefined ? {} : { unable }),
+      ...(successor === undefined ? {} : { successor }),
+    }
+  }
+
+  #healthChecks() {
+    const writes = this.#writes.check()
+    return [leaderCheck(this.#board), ...this.#log.checks(writes.ok), writes]
+  }
+
+  /** What rehearsals begin from: only the leader is asked for one. */
+  #view() {
+    const state = (): NonNullable<Replica['view']> => {
+      const view = this.#replica?.view
+      if (view === undefined) throw noRole()
+      return view
+    }
+    return {
+      get view() {
+        return state()
+      },
+    }
+  }
+}
+
+function noRole(): KonorError {
+  return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role')
+}
+
+/** For what centrals say to one another over HTTP. */
+function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
+  return createHmac('sha256', tokenSecret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url')
+}

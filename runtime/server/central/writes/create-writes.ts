@@ -1,0 +1,30 @@
+import type { ControlWrites } from '../../../core/contract/writes.ts'
+import { declarationWrites } from './declaration-writes.ts'
+import { deploymentWrites } from './deployment-writes.ts'
+import { keyWrites } from './key-writes.ts'
+import { nodeWrites } from './node-writes.ts'
+import { personWrites } from './person-writes.ts'
+import { requestWrites } from './request-writes.ts'
+import { rolloutWrites } from './rollout-writes.ts'
+import { sealWrites } from './seal-writes.ts'
+import { tokenWrites } from './token-writes.ts'
+import type { WritesContext } from './writes-context.ts'
+import { upgradeWrites } from './upgrade-writes.ts'
+import { stateWrites } from './state-writes.ts'
+
+/** The writing half of `Control`: every method is one input, and resolves when its record is durable. */
+export function createWrites(context: WritesContext): ControlWrites {
+  return {
+    ...declarationWrites(context),
+    ...rolloutWrites(context),
+    ...tokenWrites(context),
+    ...keyWrites(context),
+    ...personWrites(context),
+    ...requestWrites(context),
+    ...nodeWrites(context),
+    ...sealWrites(context),
+    ...deploymentWrites(context),
+    ...stateWrites(context),
+    ...upgradeWrites(context),
+  }
+}

@@ -1,0 +1,177 @@
+import { keyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isName, isPersonName } from '../../../../actors/vocabulary/names.ts'
+import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { gate } from '../../../core/leader/commands/gate.ts'
+import { currentRecord, isLockedOut } from '../../../core/governance/person.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import { apiKeyDigest } from '../../../core/contract/access-views.ts'
+import type { ControlWrites } from '../../../core/contract/writes.ts'
+import type { KeyContext } from '../../../../actors/key/chart.ts'
+import type { Preparation } from '../../../core/leader/leader.ts'
+import { KEYS_MAX } from '../../../core/leader/commands/keys.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { newId, submitPlain, type WritesContext } from './writes-context.ts'
+
+/** Teams that one key may name. */
+const TEAMS_MAX = 100
+
+/** API keys of people and services. */
+export function keyWrites(
+  context: WritesContext,
+): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowPerson' | 'rotateFirstKey'> {
+  const { leader, clock, random, tokens } = context
+  return {
+    async createApiKey({ name, readOnly = false, teams = [], person, expiresInMs }, caller) {
+      const wrong = [name, ...teams].find(one => !isName(one))
+      if (wrong !== undefined)
+        throw new KonorError(
+          'KONOR_ENGINE_INVALID',
+          `${JSON.stringify(wrong)} is not a valid name: ${NAME_RULE}`,
+        )
+      if (teams.length > TEAMS_MAX)
+        throw new KonorError('KONOR_ENGINE_INVALID', `a key can belong to at most ${TEAMS_MAX} teams`)
+      if (person !== undefined && !isPersonName(person))
+        throw new KonorError(
+          'KONOR_ENGINE_INVALID',
+          `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
+        )
+      const isAllowed =
+        caller.scopes.includes('admin') && !gate(leader.view, inputOf(caller, 'create-key', {}))
+      if (isAllowed) await endExpiredKeys(context, name)
+      const fresh = newId(clock, random)
+      const { body } = await submitPlain(context, caller, 'create-key', {
+        name,
+        serial: fresh,
+        digest: apiKeyDigest(tokens.apiKeyOf(fresh)),
+        readOnly,
+        teams,
+        ...(person === undefined ? {} : { person }),
+        expiresAtMs: expiresInMs === undefined ? null : clock.wallMs() + expiresInMs,
+        idempotency: idempotencyOf(caller),
+      })
+      // An older serial when the request repeats an earlier one: the key is derived from it, so it is the same.
+      const { serial } = body as { readonly serial: string }
+      const record = leader.view.get(keyAddress(name))
+      const made = record === undefined ? undefined : contextOf(record)
+      if (made?.serial !== serial)
+        throw new KonorError(
+          'KONOR_ENGINE_NOT_FOUND',
+          `key ${name}, which the original request created, no longer exists`,
+        )
+      const expires = made.expiresAtMs === null ? {} : { expiresAt: new Date(made.expiresAtMs).toISOString() }
+      return {
+        id: name,
+        key: tokens.apiKeyOf(serial),
+        readOnly: made.readOnly,
+        teams: made.teams,
+        ...(made.person === undefined ? {} : { person: made.person }),
+        ...expires,
+      }
+    },
+    ...endings(context),
+    async rotateFirstKey(caller) {
+      const fresh = newId(clock, random)
+      const { body } = await submitPlain(context, caller, 'rotate-first-key', {
+        serial: fresh,
+        digest: apiKeyDigest(tokens.apiKeyOf(fresh)),
+        idempotency: idempotencyOf(caller),
+      })
+      const { name, serial } = body as { readonly name: string; readonly serial: string }
+      return { id: name, key: tokens.apiKeyOf(serial), readOnly: false, teams: [] }
+    },
+  }
+}
+
+function endings(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowPerson'> {
+  const { leader } = context
+  return {
+    async revokeApiKey(id, caller) {
+      const name = nameOfPerson(id)
+      const record = name === undefined ? leader.view.get(keyAddress(id)) : undefined
+      // Said again, it is done already: no second record, no refusal.
+      if (name === undefined ? record !== undefined && isDone(record) : isLockedOut(leader.view, name)) return
+      if (name !== undefined) return void (await submitPlain(context, caller, 'revoke-person', { name }))
+      if (record === undefined && currentRecord(leader.view, id) !== undefined)
+        throw new KonorError(
+          'KONOR_ENGINE_NOT_FOUND',
+          `key ${id} not found. To lock out the user with that name, run konor key revoke person/${id}`,
+        )
+      await submitPlain(context, caller, 'revoke-key', { name: id })
+    },
+    async allowPerson(id, caller) {
+      const name = nameOfPerson(id)
+      if (name === undefined)
+        throw new KonorError(
+          'KONOR_ENGINE_INVALID',
+          `expected person/NAME, got ${JSON.stringify(id)}: a revoked key cannot be restored, so create a new one`,
+        )
+      await submitPlain(context, caller, 'allow-person', { name })
+    },
+  }
+}
+
+/** The name in `person/NAME`; undefined for the name of a key. */
+function nameOfPerson(id: string): string | undefined {
+  if (!id.startsWith('person/')) return undefined
+  const name = id.slice('person/'.length)
+  if (isPersonName(name)) return name
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${JSON.stringify(name)} is not a valid user name: ${PERSON_RULE}`,
+  )
+}
+
+const PERSON_RULE =
+  "use the name from the identity provider or from the user's other keys, without spaces or slashes"
+const NAME_RULE = 'use at most 128 lower-case letters, digits, -, . and _'
+
+/** Expired keys that one request ends: enough to make room for a while, and few enough not to delay others. */
+const ENDED_AT_ONCE_MAX = 100
+
+/**
+ * Revokes expired keys that are in the way of a new one: the one that has its name, and those that expired first when
+ * no more may be in force. The fold counts keys until they are revoked.
+ */
+async function endExpiredKeys({ leader, clock }: WritesContext, name: string): Promise<void> {
+  const inForce = keysInForce(leader.view)
+  const expired = inForce.filter(key => isExpired(key, clock.wallMs()))
+  const approvers = inForce.length < KEYS_MAX ? undefined : approversOf(leader.view)
+  const oldest = expired
+    .filter(key => approvers?.has(keyAddress(key.name)) === false)
+    .sort((one, other) => Number(one.expiresAtMs) - Number(other.expiresAtMs))
+    .slice(0, ENDED_AT_ONCE_MAX)
+  const ended = new Set([...expired.filter(key => key.name === name), ...oldest])
+  await Promise.all(
+    [...ended].map(key => leader.submit(state => revocation(state, key)).catch(unlessReplaced)),
+  )
+}
+
+function keysInForce(view: StateView): readonly KeyContext[] {
+  return view
+    .list('key')
+    .filter(record => !isDone(record))
+    .map(record => contextOf(record))
+}
+
+function isExpired({ expiresAtMs }: KeyContext, wallMs: number): boolean {
+  return expiresAtMs !== null && expiresAtMs <= wallMs
+}
+
+/** What somebody approved with a key that was revoked since counts no more: these keys stay. */
+function approversOf(view: StateView): ReadonlySet<string> {
+  const open = view.list('proposal').filter(record => !isDone(record))
+  return new Set(open.flatMap(record => contextOf(record).approvals.map(({ by }) => by)))
+}
+
+function revocation({ view }: Preparation, { name, serial }: KeyContext) {
+  const record = view.get(keyAddress(name))
+  // Somebody else may have ended it meanwhile, and made a new one of its name.
+  if (record === undefined || isDone(record) || contextOf(record).serial !== serial)
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `the expired key ${name} no longer exists`)
+  return { input: { route: 'revoke-key', by: 'system', scopes: ['admin'], body: { name } } }
+}
+
+function unlessReplaced(thrown: unknown): void {
+  if (!isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')) throw thrown
+}

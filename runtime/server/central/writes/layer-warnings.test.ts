@@ -1,0 +1,62 @@
+import test from 'ava'
+import { type Ask, governed } from '../../../core/governance/central.test.kit.ts'
+
+const document = (kind: string, metadata: object, spec: object): string =>
+  `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
+const set = (path: string, entries: object): string => document('ConfigSet', { path }, { entries })
+const group = (name: string, ...sets: string[]): string =>
+  document('Group', { name }, { sets, policy: 'eventual' })
+
+const BASE = set('/base', { db: { url: 'base-url', user: 'keeper', pool: { min: 1, max: 9 } } })
+
+async function edit(ask: Ask, path: string, entries: object): Promise<readonly string[]> {
+  const { status, body } = await ask('PATCH', `config${path}/`, { set: entries })
+  if (status >= 300) throw new Error(JSON.stringify(body))
+  return body.warnings ?? []
+}
+
+test('diff and apply name the keys that a later layer hides, once for all groups and without values', async t => {
+  const { first } = await governed(t)
+  const manifests =
+    BASE +
+    set('/prod', { db: { url: 'prod-url', pool: { max: 20 } } }) +
+    group('a', '/base', '/prod') +
+    group('b', '/base', '/prod')
+  for (const route of ['diff', 'apply']) {
+    const { warnings } = (await first('POST', route, manifests)).body
+    t.is(warnings.length, 1)
+    t.regex(
+      warnings[0],
+      /^db in \/prod replaces the whole map from \/base, .* receive db.user, db.pool.min\. /,
+    )
+    t.notRegex(warnings[0], /keeper|-url/)
+  }
+  t.deepEqual(await edit(first, '/prod', { unrelated: 1 }), [])
+  t.regex((await edit(first, '/prod', { db: 'off' })).join(), /db.url, db.user, db.pool\./)
+  t.regex((await edit(first, '/base', { db: { user: 'other' } })).join(), /does not receive db.user\./)
+  t.deepEqual(await edit(first, '/prod', { db: { user: 'prod' } }), [])
+})
+
+test('a dotted key beside a map of that name is reported, in another layer and in the same one', async t => {
+  const { first } = await governed(t)
+  await first('POST', 'apply', BASE + set('/prod', { a: 1 }) + group('a', '/base', '/prod'))
+  t.regex((await edit(first, '/prod', { 'db.url': 'x' })).join(), /^db.url in \/prod .* the map db in \/base/)
+  t.deepEqual(await edit(first, '/prod', { 'a.b': 1 }), [])
+  t.is((await edit(first, '/unused', { 'a.b': { c: 1 }, 'a.b.c': 2 })).length, 1)
+})
+
+test('a layer that the caller may not read causes no warning', async t => {
+  const { first, person } = await governed(t)
+  const ana = await person('ana')
+  const namespaces =
+    document('Namespace', { path: '/base' }, { approvals: 0, roles: { admin: ['owners'] } }) +
+    document('Team', { name: 'owners' }, { members: ['bo'] })
+  const applied = await first(
+    'POST',
+    'apply',
+    BASE + set('/prod', { a: 1 }) + group('a', '/base', '/prod') + namespaces,
+  )
+  t.true(applied.status < 300, JSON.stringify(applied.body))
+  t.deepEqual(await edit(ana, '/prod', { db: 'x', 'db.user': 'y' }), [])
+  t.regex((await edit(first, '/prod', { db: { url: 'z' } })).join(), /db.pool/)
+})

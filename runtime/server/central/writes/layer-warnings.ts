@@ -1,0 +1,126 @@
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
+import type { Reader } from '../../../core/governance/vocabulary.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
+import { isSecretReference } from '../../../core/manifest/secret-reference.ts'
+import type { GroupExplanation } from '../../../core/planner/planning.ts'
+import { type Layer, sameValue } from '../../../core/planner/resolve-bundle.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import { named } from './warnings.ts'
+
+const WARNINGS_MAX = 20
+const KEYS_NAMED_MAX = 10
+/** Entries that one change examines, over all its groups. */
+const ENTRIES_EXAMINED_MAX = 200_000
+
+type Stack = Pick<GroupExplanation, 'before' | 'after'> & { readonly group?: string }
+
+/** One key in one layer. */
+interface Entry {
+  readonly path: string
+  readonly key: string
+  readonly value: CborValue
+}
+
+/**
+ * Warns where a change expects maps to merge: a later layer replaces a map and drops some of its keys, or a dotted
+ * key is set beside a map of that name. Only conflicts in which the change takes part are reported. Warnings contain no
+ * values, and layers that the reader may not view are ignored.
+ */
+export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 'may'>): readonly string[] {
+  // Keyed by the entries in conflict, so that groups with the same layers share one warning.
+  const warnings = new Map<string, string>()
+  let examined = 0
+  for (const stack of from === undefined ? [] : stacksOf(from)) {
+    if (examined > ENTRIES_EXAMINED_MAX || warnings.size > WARNINGS_MAX) break
+    const layers = stack.after.filter(({ path }) => reader.may('viewer', path))
+    const entries = layers.flatMap(entriesIn)
+    examined += entries.length
+    const effective = new Map(entries.map(entry => [entry.key, entry]))
+    const isChanged = changeTest(stack)
+    const report = (one: Entry, other: Entry, describe: () => string | undefined): void => {
+      const id = JSON.stringify([one.path, one.key, other.path, other.key])
+      const warning = !warnings.has(id) && (isChanged(one) || isChanged(other)) ? describe() : undefined
+      if (warning !== undefined) warnings.set(id, warning)
+    }
+    for (const entry of entries) {
+      const last = effective.get(entry.key) ?? entry
+      if (last !== entry) report(entry, last, () => hiddenKeysText(entry, last, stack.group))
+      else
+        for (const map of mapsAbove(entry.key, effective)) report(entry, map, () => dottedKeyText(entry, map))
+    }
+  }
+  const shown = [...warnings.values()].slice(0, WARNINGS_MAX)
+  return warnings.size > WARNINGS_MAX ? [...shown, 'more warnings about maps are not shown'] : shown
+}
+
+/** The layers of each group in the plan, and each changed ConfigSet that none of those groups layers. */
+function stacksOf({ declared, compiled }: NonNullable<PreparedApply['from']>): readonly Stack[] {
+  const unlayered = new Set(compiled.plan.heads.map(({ path }) => path))
+  for (const { after } of compiled.explanations) for (const { path } of after) unlayered.delete(path)
+  const sets = declared
+    .filter(document => document.kind === 'ConfigSet')
+    .filter(({ path }) => unlayered.has(path))
+  return [...compiled.explanations, ...sets.map(set => ({ before: [], after: [set] }))]
+}
+
+function entriesIn({ path, entries }: Layer): Entry[] {
+  return Object.entries(entries).map(([key, value]) => ({ path, key, value }))
+}
+
+/** An entry has changed if it is new, if it has another value, or if the layers were reordered. */
+function changeTest({ before, after }: Stack): (entry: Entry) => boolean {
+  const old = new Map(before.map(({ path, entries }) => [path, entries]))
+  const order = after.map(({ path }) => path).filter(path => old.has(path))
+  const isReordered = before
+    .filter(({ path }) => order.includes(path))
+    .some(({ path }, at) => path !== order[at])
+  return ({ path, key, value }) => {
+    const entries = old.get(path) ?? {}
+    return isReordered || !Object.hasOwn(entries, key) || !sameValue(entries[key] ?? null, value)
+  }
+}
+
+function hiddenKeysText(earlier: Entry, later: Entry, group: string | undefined): string | undefined {
+  const lost = lostKeys(earlier.value, later.value, earlier.key)
+  if (lost.length === 0) return undefined
+  return (
+    `${later.key} in ${later.path} replaces the whole map from ${earlier.path}, so group ${group} does not receive ` +
+    `${named(lost, KEYS_NAMED_MAX)}. Layers do not merge maps: repeat these keys in ${later.path}, or use dotted ` +
+    'keys in both layers (konor config import --nested dots)'
+  )
+}
+
+/** The keys of a map, at any depth, that its replacement lacks. A secret may contain any key. */
+function lostKeys(earlier: CborValue, later: CborValue, name: string): string[] {
+  if (!isMap(earlier) || isSecret(later)) return []
+  return Object.entries(earlier).flatMap(([key, value]) =>
+    isMap(later) && Object.hasOwn(later, key)
+      ? lostKeys(value, later[key] ?? null, `${name}.${key}`)
+      : [`${name}.${key}`],
+  )
+}
+
+/** For `a.b.c`: the entries `a` and `a.b`, where they are maps. */
+function mapsAbove(key: string, effective: ReadonlyMap<string, Entry>): Entry[] {
+  return [...key.matchAll(/\./g)].flatMap(({ index }) => {
+    const entry = effective.get(key.slice(0, index))
+    return entry !== undefined && isMap(entry.value) ? [entry] : []
+  })
+}
+
+function dottedKeyText(dotted: Entry, map: Entry): string {
+  return (
+    `${dotted.key} in ${dotted.path} is a separate key: it does not change the map ${map.key} in ${map.path}. ` +
+    `Set the whole map ${map.key}, or replace it with dotted keys`
+  )
+}
+
+function isSecret(value: CborValue): boolean {
+  return isSealed(value) || isSecretReference(value)
+}
+
+function isMap(value: CborValue): value is Entries {
+  const isObject = typeof value === 'object' && value !== null
+  return isObject && !Array.isArray(value) && !(value instanceof Uint8Array) && !isSecret(value)
+}

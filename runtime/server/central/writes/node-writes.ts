@@ -1,0 +1,81 @@
+import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { hindranceAt } from '../../../core/leader/hindrances.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import { parseLinkAddress } from '../../../network/links/link.ts'
+import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
+import type { ControlWrites } from '../../../core/contract/writes.ts'
+import { submitPlain, type WritesContext } from './writes-context.ts'
+
+type NodeWrites = Pick<
+  ControlWrites,
+  'drainNode' | 'undrainNode' | 'forgetProcess' | 'removeNode' | 'freeze' | 'thaw' | 'announce' | 'barrier'
+>
+
+const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
+
+/** Nodes, and the cluster as a whole. */
+export function nodeWrites(context: WritesContext): NodeWrites {
+  // A caller without the right gets the refusal of the gate, also when nothing would change.
+  const maySteer = (name: string, { principal }: Caller): boolean =>
+    hindranceAt(context.leader.view, principal, nodeAddress(name)) === undefined
+  return {
+    async drainNode(name, caller) {
+      // Said again, it is done already: no second record, no refusal.
+      if (lifecycleOf(context, name) === 'draining' && maySteer(name, caller)) return context.reads.node(name)
+      await submitPlain(context, caller, 'drain-node', { node: name })
+      return context.reads.node(name)
+    },
+    async undrainNode(name, caller) {
+      const lifecycle = lifecycleOf(context, name)
+      // One that is in service needs nothing; one that has left, or never was, the fold refuses by name.
+      const isServing = lifecycle !== undefined && lifecycle !== 'draining' && lifecycle !== 'left'
+      if (!isServing || !maySteer(name, caller))
+        await submitPlain(context, caller, 'undrain-node', { node: name })
+      return context.reads.node(name)
+    },
+    async forgetProcess(name, { process, group }, caller) {
+      await submitPlain(context, caller, 'forget-process', {
+        node: name,
+        process,
+        ...(group !== undefined && { group }),
+      })
+      return context.reads.node(name)
+    },
+    async removeNode(name, caller) {
+      // Sent again under its key, it is done already; without one, a node that has left is not found.
+      const mayRepeat = caller.idempotencyKey !== undefined && caller.scopes.includes('admin')
+      if (mayRepeat && lifecycleOf(context, name) === 'left') return
+      await submitPlain(context, caller, 'remove-node', { node: name, rotate: true })
+    },
+    async freeze(caller) {
+      await submitPlain(context, caller, 'freeze', {})
+    },
+    async thaw(caller) {
+      await submitPlain(context, caller, 'thaw', {})
+    },
+    async announce(addresses, caller) {
+      for (const address of addresses) refuseUnreachable(address)
+      await submitPlain(context, caller, 'announce', { addresses })
+      const nodes = context.leader.view.list('node').flatMap(one => (isDone(one) ? [] : contextOf(one).name))
+      const unlinked = nodes.filter(node => context.isLinked?.(node) !== true)
+      return { addresses, linked: nodes.length - unlinked.length, unlinked }
+    },
+    async barrier() {
+      const { timeline, seq } = await submitPlain(context, SYSTEM, 'barrier', {})
+      return `${timeline}-${seq}`
+    },
+  }
+}
+
+function refuseUnreachable(address: string): void {
+  const { host, port } = parseLinkAddress(address)
+  if (port > 0 && !/^(?:0\.0\.0\.0|::)$|,/.test(host)) return
+  const message = `agents cannot connect to ${address}: specify a host and link port that they can reach`
+  throw new KonorError('KONOR_ENGINE_INVALID', message)
+}
+
+function lifecycleOf({ leader }: WritesContext, name: string): string | undefined {
+  const record = leader.view.get(nodeAddress(name))
+  return record === undefined ? undefined : (valueOf(record) as { readonly lifecycle?: string }).lifecycle
+}

@@ -1,0 +1,127 @@
+import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import type { ApplyOptions, ControlWrites, DryRunView } from '../../../core/contract/writes.ts'
+import type { Preparation, SealingLeader } from '../../../core/leader/leader.ts'
+import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
+import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
+import { quotasExceeded } from '../../../core/leader/commands/quotas.ts'
+import { syncedOf } from '../../../core/leader/synced.ts'
+import { hiddenFrom, kept, readerOf } from '../../../core/governance/reader.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { deploymentWarnings } from './deployment-writes.ts'
+import { withEnginePlans, withoutEnginePlans } from './engine-previews.ts'
+import { layerWarnings } from './layer-warnings.ts'
+import { previewOf, withBlobs } from './preview.ts'
+import { policyWarnings } from './refuse-refuted.ts'
+import { rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
+import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
+
+/** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */
+export type CheckSources = (
+  sources: readonly ManifestSource[],
+  caller: Pick<Caller, 'scopes'>,
+) => Promise<readonly ManifestDocument[]>
+
+type Previewed = PreparedApply & { readonly preview: DryRunView | undefined }
+
+/** A preview prepares an apply as its caller, and records no change. */
+export function previewWrites(
+  context: WritesContext,
+  check: CheckSources,
+): Pick<ControlWrites, 'dryRun' | 'preview'> {
+  const { leader } = context
+  const preparing = (documents: readonly ManifestDocument[], caller: Caller, options: ApplyOptions = {}) => {
+    // Without the idempotency key: the apply itself may follow under that key.
+    const asked = jobRequest(
+      context,
+      { principal: caller.principal, scopes: caller.scopes },
+      'apply',
+      options,
+    )
+    const prepare = (preparation: Preparation): Previewed => {
+      const prepared = prepareApply(preparation, asked, documents)
+      return { ...prepared, preview: prepared.from && previewOf(preparation, documents, prepared.from) }
+    }
+    return { asked, prepare }
+  }
+  // The input is also folded, so a dry run fails wherever the apply would fail, with the same message.
+  const dryRun: ControlWrites['dryRun'] = async (sources, options, caller) => {
+    const documents = await check(sources, caller)
+    const { asked, prepare } = preparing(documents, caller, options)
+    const made = await dryRunJob(context, asked, prepare)
+    const view = await withWarnings(context, caller.principal, documents, made)
+    const diff = await withEnginePlans(context, caller, view.diff, made.from?.orders ?? [], documents)
+    return { ...view, diff: await withPlainSecrets(diff) }
+  }
+  return {
+    dryRun,
+    async preview(sources, caller) {
+      if (caller.scopes.includes('admin')) return dryRun(sources, {}, caller)
+      const documents = await check(sources, { scopes: ['admin'] })
+      const made = await readOnlyPreview(
+        leader,
+        caller.principal,
+        documents,
+        preparing(documents, caller).prepare,
+      )
+      const view = await withWarnings(context, caller.principal, documents, made)
+      return { ...view, diff: await withPlainSecrets(withoutEnginePlans(view.diff, made.from?.orders ?? [])) }
+    },
+  }
+}
+
+/** The fold denies every input of a read-only key, so the key's right to read decides instead. */
+async function readOnlyPreview(
+  leader: SealingLeader,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  prepare: (preparation: Preparation) => Previewed,
+): Promise<Previewed> {
+  const compute = (preparation: Preparation): Previewed => {
+    refuseUnreadable(preparation.view, principal, documents)
+    const made = prepare(preparation)
+    const [first] = quotasExceeded(preparation.view, principal, made.input.body as unknown as DeclareBody)
+    if (first === undefined) return made
+    throw new KonorError('KONOR_ENGINE_QUOTA', first.message, { details: first.details })
+  }
+  const made = await withBlobs(leader, compute, principal)
+  // A refusal of the fold may describe any part of the state. Only a key that reads everything gets one.
+  if (readerOf(leader.view, principal).seesAll)
+    await leader.dryRun(() => ({ ...made, input: { ...made.input, by: 'system', scopes: ['admin'] } }))
+  return made
+}
+
+/** Refuses before anything is compared: even "no change" would confirm a guess about a hidden document. */
+function refuseUnreadable(view: StateView, principal: string, documents: readonly ManifestDocument[]): void {
+  const hidden = hiddenFrom(view, principal, documents)
+  if (hidden !== undefined) throw kept(hidden.path)
+  const reader = readerOf(view, principal)
+  for (const document of documents) {
+    if (document.kind === 'ConfigSet') continue
+    const { name } = document
+    const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
+    const synced = kind === 'source' ? Object.keys(syncedOf(view, name).documents) : []
+    if (!reader.sees(addressNamed(kind, name)) || reader.isKept(synced))
+      throw kept(name.startsWith('/') ? name : `${kind}/${name}`)
+  }
+}
+
+async function withWarnings(
+  context: WritesContext,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  { preview, from }: Previewed,
+): Promise<DryRunView> {
+  if (preview === undefined) throw kept('some of the affected resources')
+  const { view } = context.leader
+  const warnings = [
+    ...(preview.diff.warnings ?? []),
+    ...(await valuesThatBreak(context, principal, documents, rulesChanged(view, documents))),
+    ...layerWarnings(from, readerOf(view, principal)),
+    ...policyWarnings(view, documents),
+    ...deploymentWarnings(view, principal, documents),
+  ]
+  return warnings.length === 0 ? preview : { ...preview, diff: { ...preview.diff, warnings } }
+}

@@ -1,0 +1,220 @@
+import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
+import type { DeclaredPolicyContext } from '../../../../actors/policy/chart.ts'
+import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { groupAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DryRunView } from '../../../core/contract/writes.ts'
+import { NeededBlobs } from '../../../core/leader/blobs.ts'
+import { compileJob } from '../../../core/leader/compile-job.ts'
+import {
+  changeOf,
+  declaredDocument,
+  declaredGroups,
+  declaredSet,
+  documentChanges,
+  plannedDocuments,
+  sealedDocuments,
+} from '../../../core/leader/documents-to-changes.ts'
+import { BlobsNeeded, type Preparation, type SealingLeader } from '../../../core/leader/leader.ts'
+import { groupNamed } from '../../../core/leader/lookups.ts'
+import { type OfferContent, offerIn, plainOf } from '../../../core/leader/orders.ts'
+import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
+import { idleSelectors, movesOf, specOfSelector } from '../../../core/leader/selection.ts'
+import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
+import { notifyIn } from '../../../core/governance/notify.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { Entries, GroupDocument, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { planValue } from '../../../core/planner/plan.ts'
+import type { Compiled } from '../../../core/planner/planning.ts'
+import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
+import { shownAddress } from '../../../lib/sealing/sealed-address.ts'
+import { ownerField } from '../../../core/governance/access.ts'
+import { Evaluations } from '../../../core/leader/evaluations.ts'
+import { evaluateInline } from '../../../core/manifest/evaluation.ts'
+
+/**
+ * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
+ * look at it all the same.
+ */
+export function previewDiff(leader: SealingLeader, given: readonly ManifestDocument[]): Promise<DiffView> {
+  return withBlobs(leader, preparation => {
+    const declared = sealedDocuments(preparation, given)
+    return diffOf(preparation, given, { declared, compiled: compileDocuments(preparation, declared) })
+  })
+}
+
+/** The plan of a prepared apply, and what it changes: declared entries, and what is effective in each group. */
+export function previewOf(
+  preparation: Preparation,
+  given: readonly ManifestDocument[],
+  from: NonNullable<PreparedApply['from']>,
+): DryRunView {
+  const { plan } = from.compiled
+  return {
+    plan: { digest: plan.digest, plan: planValue(plan) },
+    diff: diffOf(preparation, given, from),
+  }
+}
+
+function diffOf(
+  preparation: Preparation,
+  given: readonly ManifestDocument[],
+  { declared, compiled }: NonNullable<PreparedApply['from']>,
+): DiffView {
+  const sets = declared.flatMap(document => {
+    if (document.kind !== 'ConfigSet') return []
+    const before = declaredSet(preparation, document.path)
+    return [{ path: document.path, changes: changesIn(document.path, before.entries, document.entries) }]
+  })
+  const plain = documentChanges(preparation.view, declared).map(({ kind, name, declare }) => {
+    const address = addressNamed(kind, name)
+    const declaredNow = declaredDocument(preparation.view, kind, name)
+    const before = { ...shownSpec(kind, declaredNow?.spec ?? {}), ...ownerField(declaredNow ?? {}) }
+    const after = { ...declare?.spec, ...ownerField(declare ?? {}) }
+    const files = kind === 'offer' ? changedFiles(preparation, declared, name) : []
+    return {
+      address,
+      changes: [...changesIn(address, sorted(before), sorted(after)), ...files],
+    }
+  })
+  const documents = [...plain, ...declared.flatMap(document => respecified(preparation, document))]
+  const groups = compiled.explanations.map(({ group, diff }) => ({ group, changes: diff }))
+  const changed =
+    [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
+    compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
+  const nodes = movesOf(preparation.view, declaredGroups(declared))
+  const warnings = [...likelyMistakes(preparation.view, given), ...idleSelectors(preparation.view, given)]
+  return {
+    changed,
+    groups,
+    sets,
+    ...(documents.length === 0 ? {} : { documents }),
+    ...(nodes.length === 0 ? {} : { nodes }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  }
+}
+
+/** The files of an offer that are new, other or gone, each by its size and the beginning of its digest. */
+function changedFiles({ view, blob }: Preparation, declared: readonly ManifestDocument[], name: string) {
+  const marks = (files: OfferContent['files'] = {}): Entries =>
+    Object.fromEntries(
+      Object.entries(files).map(([path, bytes]) => [
+        `file ${path}`,
+        `${bytes.length} bytes, ${digestOfBytes(bytes).slice(0, 12)}`,
+      ]),
+    )
+  const head = declaredDocument(view, 'offer', name)?.head
+  const after = plainOf(declared, 'offer').find(one => one.name === name)?.files
+  return changesIn(`offer/${name}`, marks(head && offerIn(blob(head.digest)).files), marks(after))
+}
+
+/** How a policy or a group differs from the one that is declared. A plan has no step for that, and an apply does it. */
+function respecified({ view }: Preparation, document: ManifestDocument): NonNullable<DiffView['documents']> {
+  const differing = (address: string, before: Entries, after: Entries) => {
+    const changes = changesIn(address, before, after)
+    return changes.length === 0 ? [] : [{ address, changes }]
+  }
+  if (document.kind === 'Group') {
+    // In the state of a group, `nodes` is how many it has.
+    const { nodes: _, selector, ...before } = groupNamed(view, document.name) ?? {}
+    const spec = groupSpec({ ...before, ...specOfSelector(selector) })
+    return differing(groupAddress(document.name), spec, groupSpec(document))
+  }
+  if (document.kind !== 'Policy') return []
+  const address = policyAddress(document.name)
+  return differing(address, policySpec(contextAt(view, address)), policySpec(document))
+}
+
+function groupSpec(
+  group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
+): Entries {
+  const { namespace, sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
+  const patience = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
+  return saidOf({ namespace, sets, policy, labels, absentAfter: patience, processes, nodes, nodesOf })
+}
+
+function policySpec(
+  policy: Partial<Pick<DeclaredPolicyContext, 'namespace' | 'uses' | 'with' | 'machine' | 'unverified'>> = {},
+): Entries {
+  const { namespace, uses, with: options, machine, unverified } = policy
+  return saidOf({
+    namespace,
+    uses: machine === undefined ? uses : undefined,
+    with: options,
+    machine,
+    unverified,
+  })
+}
+
+/** A field that is empty says the same as one that is left out. */
+function saidOf(fields: Readonly<Record<string, string | object | undefined>>): Entries {
+  const said = Object.entries(fields).filter(([, value = {}]) => Object.keys(value).length > 0)
+  return sorted(Object.fromEntries(said) as Entries)
+}
+
+function compileDocuments(preparation: Preparation, documents: readonly ManifestDocument[]): Compiled {
+  const moving = documents.filter(document => {
+    if (document.kind !== 'ConfigSet') return true
+    const head = declaredSet(preparation, document.path)
+    return changeOf(document.path, head, document.entries, document.labels) !== undefined
+  })
+  const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
+  const wish = { documents: moving, touched: [], removed: [], relayered: [], planned }
+  return compileJob(preparation, wish).compiled
+}
+
+/** As the state holds it: the maps of plain documents have no order of their own. */
+function sorted(spec: Entries): Entries {
+  return decodeCanonical(encodeCanonical(spec)) as Entries
+}
+
+/** What was written down before addresses of webhooks were sealed holds them in plain. */
+function shownSpec(kind: string, spec: Entries): Entries {
+  const notify = notifyIn(kind, spec).map(one => ({ ...one, url: shownAddress(one.url) }))
+  return notify.length === 0 ? spec : { ...spec, notify: notify as unknown as CborValue }
+}
+
+function changesIn(path: string, before: Entries, after: Entries) {
+  return diffEntries(layerEntries([{ path, entries: before }]), layerEntries([{ path, entries: after }]))
+}
+
+/**
+ * Runs a pure computation on the durable state. Between attempts it loads the blobs that the computation needs, and
+ * evaluates its rules and schemas within the limits of `owner`.
+ */
+export function withBlobs<Result>(
+  leader: SealingLeader,
+  compute: (preparation: Preparation) => Result,
+  owner = 'system',
+): Promise<Result> {
+  if (leader.evaluator === undefined) return loadingBlobs(leader, compute)
+  const evaluations = new Evaluations(leader.evaluator, owner)
+  return evaluations.settle(() =>
+    loadingBlobs(leader, given => evaluations.compute(evaluate => compute({ ...given, evaluate }))),
+  )
+}
+
+async function loadingBlobs<Result>(
+  leader: SealingLeader,
+  compute: (preparation: Preparation) => Result,
+): Promise<Result> {
+  const held = new NeededBlobs(digest => leader.getBlob(digest))
+  const blob = (digest: Digest): Uint8Array => {
+    const bytes = held.get(digest)
+    if (bytes === undefined) throw new BlobsNeeded([digest])
+    return bytes
+  }
+  for (;;) {
+    try {
+      const { view, position, seals } = leader
+      return compute({ view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
+    } catch (thrown) {
+      if (!(thrown instanceof BlobsNeeded)) throw thrown
+      await held.load(thrown.digests)
+    }
+  }
+}

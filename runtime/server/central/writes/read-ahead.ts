@@ -1,0 +1,52 @@
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
+import { withOfferFiles } from './deployment-writes.ts'
+import { refuseRefuted } from './refuse-refuted.ts'
+import type { WritesContext } from './writes-context.ts'
+
+/** What manifests declare. Throws what is wrong with them. */
+export type ReadSources = (sources: readonly ManifestSource[]) => readonly ManifestDocument[]
+
+/**
+ * Reads manifests before an input is made of them: nobody else writes while that is done, and large ones take seconds.
+ * The answer tells what came of it for the same texts, and reads any other one there and then.
+ */
+export async function readAhead(
+  { kinds, readManifests }: Pick<WritesContext, 'kinds' | 'readManifests'>,
+  sources: readonly ManifestSource[],
+): Promise<ReadSources> {
+  const readNow: ReadSources = given =>
+    withOfferFiles(parseManifests(given, kinds, { deferChecks: true }), given)
+  if (sources.length === 0) return readNow
+  const outcome = await outcomeOf(async () =>
+    refuseRefuted(
+      readManifests === undefined ? readNow(sources) : withOfferFiles(await readManifests(sources), sources),
+    ),
+  )
+  return given => (isSame(given, sources) ? outcome() : readNow(given))
+}
+
+/** An error in the text is thrown only when the documents are asked for: a draft may be wrong. */
+async function outcomeOf(
+  read: () => Promise<readonly ManifestDocument[]>,
+): Promise<() => readonly ManifestDocument[]> {
+  try {
+    const documents = await read()
+    return () => documents
+  } catch (thrown) {
+    const isOfText =
+      isKonorError(thrown) && !thrown.spec.retryable && thrown.code !== 'KONOR_MANIFEST_TOO_LARGE'
+    if (!isOfText) throw thrown
+    return () => {
+      throw thrown
+    }
+  }
+}
+
+function isSame(one: readonly ManifestSource[], other: readonly ManifestSource[]): boolean {
+  return (
+    one.length === other.length &&
+    one.every(({ file, text }, index) => file === other[index]?.file && text === other[index].text)
+  )
+}

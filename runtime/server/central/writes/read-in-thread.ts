@@ -1,0 +1,92 @@
+import { Worker } from 'node:worker_threads'
+import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
+import { type ErrorDetail, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KINDS } from '../../../core/kinds/kinds.ts'
+import { type CanonicalForm, rememberForm } from '../../../core/manifest/canonical-entries.ts'
+import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
+import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
+
+/** Longer texts are read in a thread: a shorter one is read before a thread has started. */
+const THREAD_LENGTH_MIN = 256 * 1024
+/** Memory of the thread: what a million tokens take, which is the bound of a file. */
+const THREAD_MEMORY_MB_MAX = 1_536
+
+/** Large manifests that may wait for the thread, each of up to 20 MiB. */
+export const READS_WAITING_MAX = 8
+
+/** What a thread says before it ends. `forms` are those of the entries of each ConfigSet. */
+export type ThreadAnswer =
+  | {
+      readonly documents: readonly ManifestDocument[]
+      readonly forms: readonly (CanonicalForm | undefined)[]
+    }
+  | { readonly refused: ThreadError }
+
+interface ThreadError {
+  readonly code: ErrorCode
+  readonly message: string
+  readonly errors: readonly ErrorDetail[]
+  readonly details: Readonly<Record<string, unknown>>
+}
+
+/**
+ * Reads large manifests beside central's own work, one after the other: reading 20 MiB of YAML takes seconds and a
+ * gigabyte, in which everybody else would wait, and which would end a central with less. `KONOR_ENGINE_QUEUE_FULL` when
+ * `READS_WAITING_MAX` wait already.
+ */
+export function createThreadReader(read: ReadManifests = readInThread): ReadManifests {
+  let last: Promise<unknown> = Promise.resolve()
+  let open = 0
+  return async sources => {
+    refuseTooManyBytes(sources)
+    let length = 0
+    for (const { text } of sources) length += text.length
+    if (length < THREAD_LENGTH_MIN) return parseManifests(sources, KINDS, { deferChecks: true })
+    if (open > READS_WAITING_MAX) throw busy()
+    open++
+    const reading = last.then(() => read(sources)).finally(() => open--)
+    last = reading.catch(() => undefined)
+    return reading
+  }
+}
+
+function busy(): KonorError {
+  const details = { bound: 'READS_WAITING_MAX', max: READS_WAITING_MAX }
+  const message = `${READS_WAITING_MAX} large manifests are already waiting to be parsed: try again later`
+  return new KonorError('KONOR_ENGINE_QUEUE_FULL', message, { details })
+}
+
+async function readInThread(sources: readonly ManifestSource[]): Promise<readonly ManifestDocument[]> {
+  const answer = await answerOf(sources)
+  if ('refused' in answer) {
+    const { code, message, errors, details } = answer.refused
+    throw new KonorError(code, message, { errors, details })
+  }
+  for (const [index, document] of answer.documents.entries()) {
+    const form = answer.forms[index]
+    if (document.kind === 'ConfigSet' && form !== undefined) rememberForm(document.entries, form)
+  }
+  return answer.documents
+}
+
+function answerOf(sources: readonly ManifestSource[]): Promise<ThreadAnswer> {
+  const worker = new Worker(new URL('manifest-thread.js', import.meta.url), {
+    workerData: sources,
+    resourceLimits: { maxOldGenerationSizeMb: THREAD_MEMORY_MB_MAX },
+    // Flags of the program are its own: some may not be set in a thread.
+    execArgv: [],
+  })
+  return new Promise((resolve, reject) => {
+    worker.on('message', resolve)
+    worker.on('error', cause => reject(outOfMemory(cause) ?? cause))
+    worker.on('exit', () => reject(new Error('the manifest parser thread exited without a result')))
+  })
+}
+
+function outOfMemory(cause: unknown): KonorError | undefined {
+  if (!(cause instanceof Error) || !('code' in cause) || cause.code !== 'ERR_WORKER_OUT_OF_MEMORY')
+    return undefined
+  const message = `The manifests are too large to parse in ${THREAD_MEMORY_MB_MAX} MB of memory: split them into several jobs`
+  return new KonorError('KONOR_MANIFEST_TOO_LARGE', message, { cause })
+}

@@ -1,0 +1,70 @@
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { checkEntries } from '../../../core/manifest/check-entries.ts'
+import { pointerOf, type Step } from '../../../core/manifest/json-pointer.ts'
+import { referencesOf } from '../../../core/manifest/references.ts'
+import { type Address, documentKind } from '../../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
+import { namedBy } from '../../../../policies/resolve-policy.ts'
+import { kept, readerOf } from '../../../core/governance/reader.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Kind } from '../../../core/kinds/kind.ts'
+
+/**
+ * Refuses (`KONOR_ENGINE_INVALID`) single keys that a manifest could not hold either: they would stand in every export,
+ * and no file with them could be applied again. Pointers begin at `at`.
+ */
+export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readonly Step[] = ['set']): void {
+  const errors = checkEntries(set, at)
+  const [first] = errors
+  if (first === undefined) return
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${first.pointer.slice(pointerOf(at).length + 1)}: ${first.message}`,
+    {
+      errors,
+    },
+  )
+}
+
+/**
+ * Refuses to delete what a plain document refers to, or a policy or Check that a policy names (`KONOR_ENGINE_IN_USE`).
+ * What is deleted refers to nothing. The refusal names only what `by` may see.
+ */
+export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
+  const documents = kinds.flatMap(({ singular, references = [] }) =>
+    references.length === 0
+      ? []
+      : view
+          .list(documentKind(singular))
+          .filter(record => {
+            const { spec, head } = contextOf(record)
+            return !head.deleted && referencesOf(references, spec).some(({ to }) => to === address)
+          })
+          .map(record => record.address),
+  )
+  const policies = view
+    .list('policy')
+    .filter(record => !isDone(record))
+    .filter(record => {
+      const { with: options } = contextOf(record)
+      const isCheck = checksNamedBy(options).some(name => `check/${name}` === address)
+      return isCheck || namedBy(options).some(next => policyAddress(next) === address)
+    })
+    .map(record => record.address)
+  const all = [...documents, ...policies]
+  if (all.length === 0) return
+  const reader = readerOf(view, by)
+  if (reader.isKept(address)) throw kept(address)
+  const users = all.filter(user => !reader.isKept(user))
+  const others = users.length === all.length ? [] : ['resources of other teams']
+  throw new KonorError(
+    'KONOR_ENGINE_IN_USE',
+    `${address} is used by ${[...users, ...others].join(', ')}: remove those references first`,
+    {
+      details: { users },
+    },
+  )
+}

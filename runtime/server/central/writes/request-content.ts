@@ -1,0 +1,162 @@
+import type { DraftProblem, Wording } from '../../../../actors/request/chart.ts'
+import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import type { RequestContent } from '../../../core/contract/writes.ts'
+import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
+import { groupNamed } from '../../../core/leader/lookups.ts'
+import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
+import { headOf } from '../../../core/leader/compile-job.ts'
+import { editedSet, wishOf } from '../../../core/leader/edited-set.ts'
+import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { affectedBy } from '../../../core/leader/commands/approvals.ts'
+import { type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
+import { encodeInputs } from '../../../core/kernel/record-codec.ts'
+import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import type { ReadSources } from './read-ahead.ts'
+import { refuseUnfit } from './refusals.ts'
+import { sealedContent } from './sealed-content.ts'
+
+/** Problems of a draft that are kept. */
+const PROBLEMS_MAX = 20
+
+/**
+ * What a request asks for, as documents: keys are changed on what is there now. Kinds that no approval is for are
+ * refused, also in an emergency.
+ */
+export function documentsOf(
+  preparation: Preparation,
+  read: ReadSources,
+  { changes, sources }: RequestContent,
+): readonly ManifestDocument[] {
+  for (const [index, { set }] of changes.entries()) refuseUnfit(set, ['changes', index, 'set'])
+  const documents = sources.length === 0 ? [] : read(sources)
+  if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      'a change request can contain only ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
+    )
+  refuseUndeclaredChecks(preparation.view, documents)
+  return [...changes.map(change => editedSet(preparation, change)), ...documents]
+}
+
+export function contentOf(preparation: Preparation, request: ActorRecord<'proposal'>): RequestContent {
+  const { content } = contextOf(request)
+  return mapInBlob(preparation.blob(content)) as unknown as RequestContent
+}
+
+export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): ActorRecord<'proposal'> {
+  const record = view.get(requestAddress(id))
+  if (record !== undefined) return record
+  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `request ${id} not found`, { details: { request: id } })
+}
+
+/** The content with what an apply of it would do now. A draft may be wrong: then it says what is. */
+export function wordingOf(
+  preparation: Preparation,
+  read: ReadSources,
+  caller: Caller,
+  given: RequestContent,
+): { readonly wording: Omit<Wording, 'needed'> } & Pick<Prepared, 'blobs'> {
+  const content = sealedContent(preparation, read, given)
+  const { digest, bytes } = formOf(content)
+  const blobs = [{ digest, bytes }]
+  try {
+    const { job, ...declared } = compiled(preparation, read, caller, content)
+    const base = basesOf(preparation, { ...declared, sets: [...content.changes, ...declared.sets] })
+    const affects = [...affectedBy(preparation.view, declared).keys()].sort()
+    const plan = job.plan?.digest ?? null
+    return {
+      wording: { content: digest, base, ...(affects.length > 0 && { affects }), plan, problems: [] },
+      blobs,
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof KonorError)) throw thrown
+    const base = basesOf(preparation, namedIn(read, content))
+    return { wording: { content: digest, base, plan: null, problems: problemsOf(thrown) }, blobs }
+  }
+}
+
+/** A draft may be wrong, but what has no form cannot be kept: then the place is said as for a direct change. */
+function formOf(content: RequestContent): ReturnType<typeof canonicalForm> {
+  try {
+    return canonicalForm(content as unknown as Readonly<Record<string, CborValue>>)
+  } catch (thrown) {
+    for (const [index, { set }] of content.changes.entries()) refuseUnfit(set, ['changes', index, 'set'])
+    throw thrown
+  }
+}
+
+/** Refuses (`KONOR_ENGINE_PLAN_MOVED`) a request that would do something else now than when it was submitted. */
+export function refuseMovedRequest(
+  preparation: Preparation,
+  read: ReadSources,
+  request: ActorRecord<'proposal'>,
+): void {
+  const { plan } = contextOf(request)
+  if (plan === null) return
+  const content = contentOf(preparation, request)
+  // The plan must not depend on which paths the approver may see.
+  const caller = { principal: 'system', scopes: [] }
+  const asked = { id: '', caller, action: 'request.publish', options: { planDigest: plan } }
+  prepareApply(preparation, asked, documentsOf(preparation, read, content), content.changes.map(wishOf))
+}
+
+function compiled(
+  preparation: Preparation,
+  read: ReadSources,
+  caller: Caller,
+  content: RequestContent,
+): DeclareBody {
+  const documents = documentsOf(preparation, read, content)
+  const asked = { id: '', caller, action: DRAFT_ACTION, options: {} }
+  const { input, blobs = [] } = prepareApply(preparation, asked, documents, content.changes.map(wishOf))
+  refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, blobs)
+  return input.body as unknown as DeclareBody
+}
+
+interface Named {
+  readonly sets: readonly { readonly path: string }[]
+  readonly groups: readonly { readonly name: string }[]
+  readonly policies?: readonly { readonly name: string }[]
+  readonly documents?: DeclareBody['documents']
+}
+
+/** What a draft names that cannot be compiled; nothing when its manifests cannot be read. */
+function namedIn(read: ReadSources, { changes, sources }: RequestContent): Named {
+  try {
+    const documents = sources.length === 0 ? [] : read(sources)
+    return {
+      sets: [...changes, ...documents.filter(one => one.kind === 'ConfigSet')],
+      groups: documents.filter(one => one.kind === 'Group'),
+    }
+  } catch (thrown) {
+    if (thrown instanceof KonorError) return { sets: [], groups: [] }
+    throw thrown
+  }
+}
+
+function basesOf(
+  { view }: Preparation,
+  { sets, groups, policies = [], documents = [] }: Named,
+): Readonly<Record<string, number>> {
+  return Object.fromEntries<number>([
+    ...sets.map(({ path }) => [configSetAddress(path), headOf(view, path)?.version ?? 0] as const),
+    ...groups.map(({ name }) => [groupAddress(name), groupNamed(view, name)?.lastRevision ?? 0] as const),
+    // A policy has no version. Any change to it makes the request stale all the same.
+    ...policies.map(({ name }) => [policyAddress(name), 0] as const),
+    ...documents.map(({ kind, name, base }) => [addressNamed(kind, name), base] as const),
+  ])
+}
+
+function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
+  if (errors === undefined || errors.length === 0) return [{ message }]
+  return errors
+    .slice(0, PROBLEMS_MAX)
+    .map(one => ({ message: one.message, ...(one.pointer === undefined ? {} : { pointer: one.pointer }) }))
+}

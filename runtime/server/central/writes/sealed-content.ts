@@ -1,0 +1,147 @@
+import type { RequestContent } from '../../../core/contract/writes.ts'
+import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
+import { withSealed } from '../../../core/leader/edited-set.ts'
+import type { Preparation } from '../../../core/leader/leader.ts'
+import { liveVersions } from '../../../core/leader/baseline.ts'
+import { type SealEntries, sealEntries } from '../../../core/governance/seal-entries.ts'
+import type { SchemaSpec } from '../../../core/governance/vocabulary.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Entries, ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { readDocuments } from '../../../core/manifest/read-documents.ts'
+import { sealsAnything } from '../../../core/manifest/schema-notes.ts'
+import { yamlText } from '../../../lib/ports/yaml-text.ts'
+import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
+import type { ReadSources } from './read-ahead.ts'
+
+/**
+ * The content of a request with its values sealed, so that it may be stored: drafts are kept, and others read them.
+ *
+ * With a schema that wants `password` sealed, of these two files
+ *
+ *     db.yaml    spec: { entries: { password: hunter2 } }  # was hunter1
+ *     web.yaml   spec: { entries: { port: 80 } }           # for now
+ *
+ * `db.yaml` is written anew with the sealed value, and without its comment, which may give a secret away too.
+ * `web.yaml` stays as it was typed.
+ */
+export function sealedContent(
+  preparation: Preparation,
+  read: ReadSources,
+  { changes, sources }: RequestContent,
+): RequestContent {
+  return {
+    changes: changes.map(change => {
+      const { path, set, seal = [], unseal } = change
+      const given = withSealed(preparation.seals, path, set, seal)
+      return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
+    }),
+    sources: sealedSources(preparation, read, sources),
+  }
+}
+
+function sealedSources(
+  preparation: Preparation,
+  read: ReadSources,
+  sources: readonly ManifestSource[],
+): readonly ManifestSource[] {
+  // The schemas among these documents count already, beside the declared ones.
+  const together = readableDocuments(preparation, read, sources)
+  const hasValueToSeal = together.some(
+    one =>
+      one.kind === 'ConfigSet' && newlySealed(preparation, one.path, one.entries, together) !== undefined,
+  )
+  return hasValueToSeal ? sources.map(source => sealedSource(preparation, source, together)) : sources
+}
+
+/** One file: written anew when one of its documents has a value to seal, otherwise as it was typed. */
+function sealedSource(
+  preparation: Preparation,
+  source: ManifestSource,
+  together: readonly ManifestDocument[],
+): ManifestSource {
+  const documents = readDocuments(source, () => {}).map(({ value }) => ({
+    typed: value,
+    sealed: sealedDocument(preparation, value as unknown as ConfigSetManifest, together),
+  }))
+  if (documents.every(({ sealed }) => sealed === undefined)) return source
+  return { ...source, text: documents.map(({ typed, sealed }) => yamlText(sealed ?? typed)).join('---\n') }
+}
+
+/** The document with its values sealed; undefined when it has none to seal. */
+function sealedDocument(
+  preparation: Preparation,
+  document: ConfigSetManifest,
+  together: readonly ManifestDocument[],
+): ConfigSetManifest | undefined {
+  const { kind, metadata, spec } = document
+  if (kind !== 'ConfigSet') return undefined
+  const entries = newlySealed(preparation, metadata.path, spec.entries ?? {}, together)
+  return entries && { ...document, spec: { ...spec, entries } }
+}
+
+/** The entries after sealing; undefined when that changes none of them. */
+function newlySealed(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+  together: readonly ManifestDocument[],
+): Entries | undefined {
+  const sealed = sealAt(preparation, path, entries, { together })
+  // `sealEntries` promises to return its argument when it changes nothing.
+  return sealed === entries ? undefined : sealed
+}
+
+/** A document as it was typed. `read` has accepted it, so a ConfigSet has this shape. */
+interface ConfigSetManifest {
+  readonly kind: string
+  readonly metadata: { readonly path: string }
+  readonly spec: { readonly entries?: Entries }
+}
+
+function sealAt(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+  more: Pick<SealEntries, 'together' | 'unseal'>,
+): Entries {
+  const { view, seals, evaluate } = preparation
+  const before = declaredSet(preparation, path).entries
+  const standing = () => liveVersions(preparation, path)
+  return sealEntries({ view, seals, evaluate, path, before, standing, ...more }, entries)
+}
+
+/**
+ * The documents of the manifests. A draft may be unreadable: then it has none, and is kept for its author to mend. But
+ * where it may hold a value to seal, which cannot be found in it, its error is thrown and it is not stored.
+ */
+function readableDocuments(
+  preparation: Preparation,
+  read: ReadSources,
+  sources: readonly ManifestSource[],
+): readonly ManifestDocument[] {
+  if (sources.length === 0) return []
+  try {
+    return read(sources)
+  } catch (thrown) {
+    if (sealsSomewhere(preparation.view) || namesSealed(preparation, sources)) throw thrown
+    return []
+  }
+}
+
+function sealsSomewhere(view: StateView): boolean {
+  return view
+    .list('schema')
+    .map(record => contextOf(record))
+    .some(({ head, spec }) => !head.deleted && sealsAnything((spec as unknown as SchemaSpec).schema))
+}
+
+/** Whether manifests name a path with sealed values. */
+function namesSealed(preparation: Preparation, sources: readonly ManifestSource[]): boolean {
+  return preparation.view.list('configset').some(record => {
+    const { path } = contextOf(record)
+    return (
+      sources.some(({ text }) => text.includes(path)) && holdsSealed(declaredSet(preparation, path).entries)
+    )
+  })
+}

@@ -1,0 +1,70 @@
+import { TOKEN_USES_MAX } from '../../../../actors/token/chart.ts'
+import { tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeToken } from '../../../../actors/vocabulary/token.ts'
+import { idempotencyOf } from '../../../core/leader/input-of.ts'
+import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { newId, submitPlain, type WritesContext } from './writes-context.ts'
+import type { ControlWrites } from '../../../core/contract/writes.ts'
+
+/** How long a token may be redeemed when nothing else is said. */
+export const TOKEN_EXPIRES_MS = 24 * 60 * 60 * 1_000
+/** Pods join for as long as their workload runs, so an ephemeral token is for many and for long, unless told. */
+const EPHEMERAL = { uses: 1_000, expiresInMs: 365 * TOKEN_EXPIRES_MS }
+const ORDINARY = { uses: 1, expiresInMs: TOKEN_EXPIRES_MS }
+const EXPIRES_LEAST_MS = 1_000
+
+export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'createToken' | 'revokeToken'> {
+  const { leader, clock, random, tokens } = context
+  return {
+    async createToken(group, request, caller) {
+      const { uses, expiresInMs, ephemeral, binds } = {
+        ...(request.ephemeral === true ? EPHEMERAL : ORDINARY),
+        ...request,
+      }
+      if (group === undefined && binds === undefined)
+        throw new KonorError('KONOR_ENGINE_INVALID', 'a token needs a group, labels, or both')
+      refuseOutOfBounds(uses, expiresInMs)
+      const fresh = newId(clock, random)
+      const { body } = await submitPlain(context, caller, 'create-token', {
+        id: fresh,
+        ...(group !== undefined && { group }),
+        ...(binds && { binds }),
+        uses,
+        ...(ephemeral === true && { ephemeral }),
+        expiresAtMs: clock.wallMs() + expiresInMs,
+        secretDigest: digestOfBytes(Buffer.from(tokens.secretOf(fresh))),
+        idempotency: idempotencyOf(caller),
+      })
+      // The id is an older one when the request repeats an earlier one: its secret is derived, so it is the same.
+      const { token: id } = body as { readonly token: string }
+      const record = leader.view.get(tokenAddress(id))
+      if (record === undefined) {
+        throw new KonorError(
+          'KONOR_ENGINE_NOT_FOUND',
+          `token ${id}, which the original request created, no longer exists`,
+        )
+      }
+      const made = contextOf(record)
+      const expiresAt = new Date(made.expiresAtMs).toISOString()
+      const token = tokens.textOf(id, made.group, made.ephemeral)
+      return { id, token, address: decodeToken(token).address, uses: made.uses, expiresAt }
+    },
+    async revokeToken(id, caller) {
+      const record = leader.view.get(tokenAddress(id))
+      // Said again, it is done already: no second record, no refusal.
+      if (record !== undefined && isIn(record, 'revoked')) return
+      await submitPlain(context, caller, 'revoke-token', { id })
+    },
+  }
+}
+
+function refuseOutOfBounds(uses: number, expiresInMs: number): void {
+  if (!Number.isSafeInteger(uses) || uses < 1 || uses > TOKEN_USES_MAX) {
+    throw new KonorError('KONOR_ENGINE_INVALID', `uses must be 1 to ${TOKEN_USES_MAX}`)
+  }
+  if (!Number.isSafeInteger(expiresInMs) || expiresInMs < EXPIRES_LEAST_MS) {
+    throw new KonorError('KONOR_ENGINE_INVALID', 'expires must be at least one second')
+  }
+}

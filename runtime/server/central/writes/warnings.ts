@@ -1,0 +1,175 @@
+import type { DiffView } from '../../../core/contract/reads.ts'
+import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
+import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { schemaFor } from '../../../core/governance/schemas.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Entries, ManifestDocument, PlainDocument } from '../../../core/manifest/manifest-document.ts'
+import { entryOf } from '../../../core/manifest/value-schema.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { withBlobs } from './preview.ts'
+import { breathe } from './refuse-refuted.ts'
+import { INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
+
+/** Keys that a warning names. */
+const NAMED_MAX = 20
+/** Entries that are looked at in one go: everything else goes on in between. */
+const LOOKED_AT_ONCE = 500
+
+interface SetOf {
+  readonly path: string
+  readonly entries: Readonly<Record<string, unknown>>
+}
+
+/** Warns of entries that look like secrets and are not sealed, a sentence for each path. */
+export async function plainSecrets(sets: readonly SetOf[]): Promise<readonly string[]> {
+  const warnings: string[] = []
+  let looked = 0
+  for (const { path, entries } of sets) {
+    const found: string[] = []
+    for (const [key, value] of Object.entries(entries)) {
+      if (looksSecret(key, value)) found.push(key)
+      if (++looked % LOOKED_AT_ONCE === 0) await breathe()
+    }
+    if (found.length > 0) warnings.push(warningOf(path, found))
+  }
+  return warnings
+}
+
+/** The same of what was written just now: its schema may have had it sealed, or it was sealed before. */
+export async function plainSecretsLeft(
+  leader: SealingLeader,
+  written: readonly SetOf[],
+): Promise<readonly string[]> {
+  const left: SetOf[] = []
+  for (const { path, entries } of written) {
+    if ((await plainSecrets([{ path, entries }])).length === 0) continue
+    const now = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
+    const plain = Object.entries(entries).filter(([key]) => Object.hasOwn(now, key) && !isSealed(now[key]))
+    left.push({ path, entries: Object.fromEntries(plain) })
+  }
+  return plainSecrets(left)
+}
+
+/** A difference that also warns of what it would leave in plain. */
+export async function withPlainSecrets(diff: DiffView): Promise<DiffView> {
+  const found = await plainSecrets(
+    diff.sets.map(({ path, changes }) => ({
+      path,
+      entries: Object.fromEntries(changes.map(({ key, after }) => [key, after])),
+    })),
+  )
+  return found.length === 0 ? diff : { ...diff, warnings: [...(diff.warnings ?? []), ...found] }
+}
+
+function warningOf(path: string, keys: readonly string[]): string {
+  const more = keys.length > NAMED_MAX ? ` and ${keys.length - NAMED_MAX} more` : ''
+  const look = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
+  const names = `${keys.slice(0, NAMED_MAX).join(', ')}${more}`
+  return `${names} in ${path} ${look} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
+}
+
+/** How long the values that are there may be looked at: somebody waits for the answer. */
+const LOOK_MS_MAX = 1_000
+/** ConfigSets that one warning names, and keys of each; the rest it counts. */
+const SETS_NAMED_MAX = 10
+const KEYS_NAMED_MAX = 5
+
+/** The Schemas among these documents, and the Namespaces that name schemas, that say something else than before. */
+export function rulesChanged(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+): readonly PlainDocument[] {
+  return documents.filter((document): document is PlainDocument => {
+    if (document.kind !== 'Plain' || (document.of !== 'schema' && document.of !== 'namespace')) return false
+    const before = declaredDocument(view, document.of, document.name)?.spec
+    return digestOf(rulesIn(document.spec)) !== digestOf(rulesIn(before ?? {}))
+  })
+}
+
+function rulesIn({ schema = null, inherit = true }: Entries): CborValue {
+  return [schema, inherit]
+}
+
+/**
+ * Warns of values that are declared already and do not fit what these documents ask of them. They stay as they are, and
+ * so somebody has to hear of them: best the person who makes a schema stricter. Of paths that are kept from that person
+ * nothing is told, and sealed values stay closed.
+ */
+export async function valuesThatBreak(
+  context: Looking,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  rules: readonly PlainDocument[],
+): Promise<readonly string[]> {
+  if (rules.length === 0) return []
+  try {
+    return await lookThrough(context, principal, documents, rules)
+  } catch (thrown) {
+    // The change itself may be written down already: it is answered, whatever became of this look.
+    return [`could not validate the existing values: ${(thrown as Error).message}`]
+  }
+}
+
+interface Looking {
+  readonly leader: SealingLeader
+  readonly clock: Clock
+}
+
+async function lookThrough(
+  { leader, clock }: Looking,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  rules: readonly PlainDocument[],
+): Promise<readonly string[]> {
+  const { view } = leader
+  const reader = readerOf(view, principal)
+  const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.path] : [])))
+  const paths = view
+    .list('configset')
+    .map(record => contextOf(record))
+    .filter(({ path, head }) => !head.deleted && !declared.has(path) && reader.may('viewer', path))
+    .map(({ path }) => path)
+  const found = new Map<string, string[]>()
+  const evaluate = (leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal)
+  const untilMs = clock.monotonicMs() + LOOK_MS_MAX
+  for (const path of paths) {
+    const schema = schemaFor(view, path, documents)
+    if (schema === undefined || !rules.some(rule => concerns(rule, path, schema.at))) continue
+    if (clock.monotonicMs() > untilMs)
+      return [...texts(found), `timed out before all ConfigSets were validated against ${schema.at}`]
+    const entries = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
+    const broken = await evaluate({
+      kind: 'misfits',
+      input: { schema: schema.schema, entries, before: entries },
+    })
+    const keys = new Set(broken.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))))
+    if (keys.size > 0)
+      found.set(schema.at, [...(found.get(schema.at) ?? []), `${path} (${named([...keys], KEYS_NAMED_MAX)})`])
+    await breathe()
+  }
+  return texts(found)
+}
+
+function concerns({ of, name }: PlainDocument, path: string, schema: string): boolean {
+  return of === 'schema' ? name === schema : path === name || path.startsWith(`${name}/`)
+}
+
+function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[] {
+  return [...found].map(
+    ([schema, sets]) =>
+      `existing values do not match schema ${schema}: ${named(sets, SETS_NAMED_MAX)}. ` +
+      'They remain in use until you change them',
+  )
+}
+
+/** `a, b and 3 more`. */
+export function named(names: readonly string[], most: number): string {
+  const more = names.length - most
+  return `${names.slice(0, most).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

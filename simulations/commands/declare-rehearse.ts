@@ -1,0 +1,118 @@
+import type { Command } from '../../runtime/cli/program.ts'
+import type { RehearsalReport } from '../../runtime/core/rehearsals/rehearsal-report.ts'
+import type { Tally } from '../../runtime/core/rehearsals/tally.ts'
+import { ExitWith } from '../../runtime/cli/run-program.ts'
+import { fileOption } from '../../runtime/cli/manifest-files.ts'
+import { readRehearseFlags, type RehearseFlags, type RehearseWish } from './rehearse/rehearse-flags.ts'
+import { openSession, type Session } from '../../runtime/cli/session.ts'
+import { teach } from '../../runtime/cli/verb.ts'
+
+/** What a shell calls the end of a program by Ctrl-C. */
+const EXIT_INTERRUPTED = 130
+
+export function declareRehearse(program: Command): void {
+  const verb = program
+    .command('rehearse')
+    .summary('simulate a change under crashes and partitions before you apply it')
+    .description(
+      'Simulate the rollout of manifests many times, with the real policies, while nodes crash and networks partition. The report shows how often and how fast the change commits, why it fails, its blast radius, and how many nodes reject it. Exits with code 1 if a limit is exceeded.',
+    )
+    .addOption(fileOption())
+    .option('--seeds <n>', 'number of runs (default 100)')
+    .option('--seed <n>', 'run only this seed and print its trace')
+    .option('--nodes <n>', 'rehearse offline, on this many nodes generated from the manifests')
+    .option('--processes <n>', 'offline: processes per node and group (default 1)')
+    .option('--policy <name>', 'offline: roll out with this policy')
+    .option('--faults <profile>', 'none, light, heavy or swarm (default light, or none with --inject)')
+    .option(
+      '--inject <fault>',
+      'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition or central-crash. Omit =NODE for central-crash',
+      collect,
+    )
+    .option('--strike <fault>', 'deprecated: use --inject', collect)
+    .option('--reject <share>', 'probability that a process rejects the change, such as 1%')
+    .option('--slow <p99=duration>', 'acknowledgement latency of processes (default p99=500ms)')
+    .option('--jobs <n>', 'offline: number of threads (default one per CPU)')
+    .option('--max-rollback <share>', 'limit: share of runs that roll back, such as 5%')
+    .option('--max-paused <share>', 'limit: share of runs that pause')
+    .option('--max-failed <share>', 'limit: share of runs that fail or do not finish')
+    .option('--max-blast <share>', 'limit: blast radius of the worst run')
+    .option('--max-rejected <share>', 'limit: share of a group that rejects the change, in the worst run')
+    .option('--max-time <p99=duration>', 'limit: time to commit (infinite for a run that does not commit)')
+    .action(async (flags: RehearseFlags, command: Command) => {
+      const session = await openSession(command)
+      const wish = readRehearseFlags(flags)
+      const { awaitInterruption } = await import('./rehearse/interruption.ts')
+      const { signal, release } = awaitInterruption()
+      const report = await play(session, flags.file, wish, signal).finally(release)
+      session.io.progress(undefined)
+      await show(session, wish, report)
+      if (report.runs < report.wanted) throw new ExitWith(EXIT_INTERRUPTED)
+      if (report.exceeded) throw new ExitWith(1)
+    })
+  teach(verb, {
+    examples: [
+      ['konor rehearse -f change.yaml', '100 runs on a model of the current cluster'],
+      ['konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes'],
+      ['konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'with many faults'],
+      ['konor rehearse -f change.yaml --inject node-lost=n7,at=1s,for=5m', 'lose node n7 in every run'],
+      ['konor rehearse -f change.yaml --nodes 50 --seed 17', 'print the trace of one run'],
+      [
+        'konor rehearse -f change.yaml --nodes 500 --max-rollback 5% --max-rejected 0% -o json',
+        'in CI: exit with code 1 if a limit is exceeded',
+      ],
+    ],
+    next: 'konor apply -f FILE.',
+  })
+}
+
+function collect(value: string, before: readonly string[] | undefined): string[] {
+  return [...(before ?? []), value]
+}
+
+async function play(
+  session: Session,
+  files: readonly string[],
+  wish: RehearseWish,
+  signal: AbortSignal,
+): Promise<RehearsalReport> {
+  const { nodes } = wish
+  const tell = (progress: Progress): void => tellProgress(session, progress, wish.seeds.length)
+  if (nodes !== undefined) {
+    const { rehearseOffline } = await import('./rehearse/rehearse-offline.ts')
+    return rehearseOffline(
+      files,
+      { ...wish, nodes },
+      {
+        signal,
+        onOutcome({ seed, end }, tally) {
+          session.io.detail(`seed ${seed}: ${end}`)
+          tell(tally)
+        },
+      },
+    )
+  }
+  const { rehearseAtCentral } = await import('./rehearse/rehearse-at-central.ts')
+  return rehearseAtCentral(session.client(), files, wish, {
+    timeoutMs: session.followTimeoutMs,
+    signal,
+    onProgress: tell,
+  })
+}
+
+type Progress = Pick<Tally, 'runs' | 'ends'>
+
+function tellProgress({ io }: Session, { runs, ends }: Progress, wanted: number): void {
+  io.progress(
+    `rehearsed ${runs} of ${wanted}: ${ends.committed} committed, ${ends['rolled-back']} rolled back`,
+  )
+}
+
+async function show(session: Session, wish: RehearseWish, report: RehearsalReport): Promise<void> {
+  const { renderOutcome, renderReport } = await import('./rehearse/render-report.ts')
+  const { identity, worst } = report
+  const names = [`rehearsal/${identity.digest}`]
+  const text = (): string =>
+    wish.isStory && worst !== null ? renderOutcome(report, worst) : renderReport(report)
+  await session.print({ data: report, names, text })
+}

@@ -1,0 +1,261 @@
+import process from 'node:process'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { shrink } from '../../run/shrink.ts'
+import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
+import type { SimulationResult } from '../../run/simulate.ts'
+import { renderStory } from '../../trace/render-story.ts'
+import { drawPlan } from '../../run/run-plan.ts'
+import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-options.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
+import { ExitWith } from '../../../runtime/cli/run-program.ts'
+import type { Session } from '../../../runtime/cli/session.ts'
+import { FAULT_KINDS, type FaultKind } from '../../faults/fault.ts'
+import { DEED_KINDS, type DeedCount, type DeedKind } from '../../workload/deed.ts'
+import {
+  durationOf,
+  givenOptions,
+  jobsOf,
+  refuseForMany,
+  seedsOf,
+  type SimulateFlags,
+} from './parse-simulate.ts'
+import { commandOf, identityOf, programCommit, verdictOf } from './render-run.ts'
+import { simulateCaught } from './catch-strays.ts'
+import { excerptOf, marked } from './render-failure.ts'
+import { runScenario } from './run-scenario.ts'
+import { runSeeds } from './run-seeds.ts'
+
+/** Without a seed: so many random ones. */
+const RANDOM_SEEDS = 100
+/** Failing runs of a sweep that are told; the others are only counted. */
+const FAILURES_TOLD_MAX = 10
+/** As after a signal to interrupt: what was found so far is no verdict. */
+const EXIT_INTERRUPTED = 130
+
+/** `konor simulate`; answers whether every promise was kept. */
+export async function runSimulate(session: Session, flags: SimulateFlags): Promise<boolean> {
+  if (flags.scenario !== undefined) return runScenario(session, flags, flags.scenario)
+  const seeds = seedsOf(flags)
+  if (seeds !== undefined && seeds.from === seeds.to) return runOne(session, flags, seeds.from)
+  return runMany(session, flags)
+}
+
+async function runOne(session: Session, flags: SimulateFlags, seed: number): Promise<boolean> {
+  const { io } = session
+  const options = optionsOfSeed(seed, givenOptions(flags))
+  assertKnown(options)
+  let set = flags.set ?? []
+  const isText = session.format === 'table'
+  if (isText) io.out(identityOf(programCommit(), options))
+  const first = await simulateCaught(options)
+  const failed = isFailed(first)
+  const isShrunk = failed && flags.shrink === true
+  const found = isShrunk ? await shrunk(session, first) : undefined
+  const result = found?.result ?? first
+  // What was made simpler is given as it was, after what the caller gave.
+  set = [...set, ...Object.entries(found?.simpler ?? {}).map(([name, value]) => `${name}=${String(value)}`)]
+  const story = flags.trace === true ? { story: result.story() } : {}
+  const data = { ...summaryOf(result), ...story }
+  if (!isText) await session.print({ data, names: [`seed/${seed}`], text: () => '' })
+  else {
+    if (!failed && flags.shrink === true) io.out('nothing to shrink: no invariant was violated\n')
+    if (failed || flags.trace === true) io.out(storyOf(result, flags.trace === true, isShrunk))
+    io.out(verdictOf(summaryOf(result)))
+    if (failed) io.out(`rerun:  ${commandOf(result.options, set, '--trace')}\n`)
+    if (failed && flags.shrink !== true) io.out(`shrink: ${commandOf(result.options, set, '--shrink')}\n`)
+  }
+  return !failed
+}
+
+async function shrunk({ io, format }: Session, failed: SimulationResult): ReturnType<typeof shrink> {
+  const found = await shrink(failed, {
+    run: simulateCaught,
+    nowMs: () => nodeClock.monotonicMs(),
+    onRun: (phase, left, runs) =>
+      io.progress(`shrinking, run ${runs}: trying ${left} faults and operations (${phase})`),
+  })
+  io.progress(undefined)
+  const { faults, deeds } = found.result
+  const cut = found.isCut ? ' (stopped at the run or time limit, so a smaller case may exist)' : ''
+  if (format === 'table')
+    io.out(
+      `shrunk from ${failed.faults.length} faults and ${failed.deeds.length} operations to ${faults.length} and ${deeds.length}, in ${found.runs} runs${cut}\n`,
+    )
+  return found
+}
+
+/** Ids that nothing was drawn for would be left out without a word. */
+function assertKnown(options: SimulationOptions): void {
+  const { faults, deeds } = drawPlan({ ...options, only: null })
+  const ids = new Set([...faults, ...deeds].map(({ id }) => id))
+  const strange = options.only?.filter(id => !ids.has(id)) ?? []
+  if (strange.length === 0) return
+  const message = `--only: seed ${options.seed} has no fault or operation ${strange.join(', ')}. Use --trace to see the IDs`
+  throw new KonorError('KONOR_CLI_USAGE', message)
+}
+
+async function runMany(session: Session, flags: SimulateFlags): Promise<boolean> {
+  const { io } = session
+  refuseForMany(flags)
+  const sweep = new Sweep()
+  const commit = programCommit()
+  const range = seedsOf(flags)
+  const total = range === undefined ? '' : ` of ${range.to - range.from + 1}`
+  const startedMs = nodeClock.monotonicMs()
+  const onRun = (run: RunSummary): void => {
+    sweep.add(run)
+    io.progress(`${sweep.runs}${total} seeds, ${sweep.failed.length} failed`)
+    if (sweep.failed.at(-1) !== run || session.format !== 'table' || sweep.failed.length > FAILURES_TOLD_MAX)
+      return
+    io.out(identityOf(commit, run.options))
+    const commandWith = (flag: string): string => commandOf(run.options, flags.set ?? [], flag)
+    io.out(`${verdictOf(run)}rerun:  ${commandWith('--trace')}\nshrink: ${commandWith('--shrink')}\n`)
+  }
+  const source = seedSource(flags)
+  const stop = stopOnce(() => io.note('stopping after the running seeds finish'))
+  await runSeeds({
+    nextSeed: () => (stop.isAsked ? undefined : source()),
+    given: givenOptions(flags),
+    jobs: jobsOf(flags),
+    onRun,
+  })
+  const elapsedMs = nodeClock.monotonicMs() - startedMs
+  const holes = sweep.holes(givenOptions(flags).faults, givenOptions(flags).deeds)
+  const { runs, failed, events, virtualMs, commits, struck, done } = sweep
+  const data = {
+    commit,
+    runs,
+    failed,
+    events,
+    virtualMs,
+    elapsedMs,
+    commits,
+    struck: Object.fromEntries(struck),
+    done: Object.fromEntries(done),
+    holes,
+  }
+  await session.print({
+    data,
+    names: failed.map(({ options }) => `seed/${options.seed}`),
+    text: () =>
+      (stop.isAsked ? `interrupted after ${runs}${total} seeds\n` : '') + sweepText(sweep, elapsedMs, holes),
+  })
+  const [first] = failed
+  if (first !== undefined && session.format === 'table') {
+    io.out(`\ntrace of failed seed ${first.options.seed}:\n`)
+    io.out(storyOf(await simulateCaught(first.options), false, false))
+  }
+  if (stop.isAsked) throw new ExitWith(EXIT_INTERRUPTED)
+  return failed.length === 0 && holes.length === 0
+}
+
+/** The seeds one after the other: those that are named, or random ones for a time or up to a number. */
+function seedSource(flags: SimulateFlags): () => number | undefined {
+  const range = seedsOf(flags)
+  if (range !== undefined) {
+    let next = range.from
+    return () => (next > range.to ? undefined : next++)
+  }
+  const untilMs = nodeClock.monotonicMs() + (durationOf(flags) ?? Infinity)
+  let left = flags.for === undefined ? RANDOM_SEEDS : Infinity
+  return () =>
+    left-- > 0 && nodeClock.monotonicMs() < untilMs ? Math.floor(nodeRandom.fraction() * 2 ** 40) : undefined
+}
+
+function isFailed({ violations, commits }: SimulationResult): boolean {
+  return violations.length > 0 || commits === 0
+}
+
+/** Of a run that was shrunk, how its cluster began is not told. */
+function storyOf(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
+  const { story, stormAtMs, violations } = result
+  const lines = story().filter(({ atMs }) => !isShrunk || atMs >= stormAtMs)
+  const text = renderStory(marked(lines, violations))
+  return whole ? text : excerptOf(text)
+}
+
+function sweepText(
+  { runs, failed, events, virtualMs, commits, struck, done }: Sweep,
+  elapsedMs: number,
+  holes: readonly string[],
+): string {
+  const seconds = elapsedMs / 1_000
+  const faults = [...struck].map(([kind, times]) => `${kind} ${times}`).join(', ')
+  const deeds = [...done].map(([kind, one]) => `${kind} ${one.done}/${one.refused}`).join(', ')
+  return [
+    `${runs} seeds, ${failed.length} failed, ${commits} commits, ${(virtualMs / 3_600_000).toFixed(1)} h of virtual time`,
+    `${seconds.toFixed(1)} s, ${Math.round(events / seconds)} events/s, ${Math.round(virtualMs / elapsedMs)} times as fast as real time`,
+    `faults: ${faults || 'none'}`,
+    `operations, completed/rejected: ${deeds}`,
+    ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.join(', ')}`]),
+    '',
+  ].join('\n')
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** Whether a person asked to stop. */
+export interface Stop {
+  readonly isAsked: boolean
+}
+
+/**
+ * The first Ctrl-C, or the first signal of a supervisor, asks for an end in good order, and is told; a
+ * second one ends the program as always.
+ */
+function stopOnce(onAsked: () => void): Stop {
+  const stop = { isAsked: false }
+  const ask = (): void => {
+    for (const signal of SIGNALS) process.off(signal, ask)
+    stop.isAsked = true
+    onAsked()
+  }
+  for (const signal of SIGNALS) process.on(signal, ask)
+  return stop
+}
+
+/** From so many seeds on, a fault that never struck and a deed that was never done are holes in the sweep. */
+const SEEDS_FOR_COVERAGE = 200
+
+const NONE: DeedCount = { done: 0, refused: 0 }
+
+/** What many runs have shown together. */
+export class Sweep {
+  readonly failed: RunSummary[] = []
+  readonly struck = new Map<FaultKind, number>()
+  readonly done = new Map<DeedKind, DeedCount>()
+  runs = 0
+  events = 0
+  virtualMs = 0
+  commits = 0
+
+  add(run: RunSummary): void {
+    this.runs++
+    this.events += run.events
+    this.virtualMs += run.virtualMs
+    this.commits += run.commits
+    for (const kind of FAULT_KINDS) {
+      const times = run.struck[kind] ?? 0
+      if (times > 0) this.struck.set(kind, (this.struck.get(kind) ?? 0) + times)
+    }
+    for (const kind of DEED_KINDS) {
+      const { done, refused } = run.done[kind] ?? NONE
+      const before = this.done.get(kind) ?? NONE
+      this.done.set(kind, { done: before.done + done, refused: before.refused + refused })
+    }
+    if (run.violations.length > 0 || run.commits === 0) this.failed.push(run)
+  }
+
+  /** Faults that were never seen, and deeds never done to their end, although there was room for them. */
+  holes(
+    faults: readonly FaultKind[] = FAULT_KINDS,
+    deeds: readonly DeedKind[] = DEED_KINDS,
+  ): readonly (FaultKind | DeedKind)[] {
+    if (this.runs < SEEDS_FOR_COVERAGE) return []
+    return [
+      ...faults.filter(kind => !this.struck.has(kind)),
+      ...deeds.filter(kind => (this.done.get(kind) ?? NONE).done === 0),
+    ]
+  }
+}
