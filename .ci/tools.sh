@@ -34,7 +34,7 @@ install_conda() {
   echo "$*" >"$prefix/packages"
 }
 
-# Run level 1 keeps the packages' services from starting. The lock is that of simulations/kit/system-program.ts.
+# Run level 1 keeps the packages' services from starting. The lock is that of simulations/kit/system-program.test.kit.ts.
 install_debian() {
   local package missing=()
   [ -f /etc/debian_version ] || { echo "This is not Debian or Ubuntu, so these are not installed: $*" && return; }

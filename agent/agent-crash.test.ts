@@ -6,12 +6,12 @@ import { silentLogger } from '../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../runtime/lib/ports/node/node-clock.ts'
 import { nodeDisk } from '../runtime/lib/ports/node/node-disk.ts'
 import { nodeRandom } from '../runtime/lib/ports/node/node-random.ts'
-import { pollUntil } from '../simulations/kit/poll-until.ts'
-import { tempDir } from '../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type RunningAgent, startAgent } from './agent.ts'
 import type { GroupEvent, Registration } from './groups/group-service.ts'
-import { type Death, DyingDisk } from './testing/dying-disk.ts'
-import { TestCentral } from './testing/test-central.ts'
+import { type Death, DyingDisk } from './dying-disk.test.kit.ts'
+import { TestCentral } from './test-central.test.kit.ts'
 
 /** A process that prepares and applies whatever it hears, and remembers which activation named what. */
 class Witness {

@@ -8,12 +8,12 @@ import { silentLogger } from '../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../runtime/lib/ports/node/node-random.ts'
 import { SeededRandom } from '../runtime/lib/ports/seeded-random.ts'
-import { pollUntil } from '../simulations/kit/poll-until.ts'
-import { tempDir } from '../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { nodeAgentHost } from './agent-host.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { groupTagsOf } from './membership/seen-members.ts'
-import { TestCentral } from './testing/test-central.ts'
+import { TestCentral } from './test-central.test.kit.ts'
 
 /** Tests take turns at the usual port of gossip. With a key in common, their clusters would merge there. */
 const keyOf = (t: ExecutionContext, name: string): Uint8Array =>

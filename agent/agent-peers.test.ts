@@ -7,13 +7,13 @@ import { silentLogger } from '../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../runtime/lib/ports/node/node-random.ts'
 import { SeededRandom } from '../runtime/lib/ports/seeded-random.ts'
-import { pollUntil } from '../simulations/kit/poll-until.ts'
-import { tempDir } from '../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { nodeAgentHost } from './agent-host.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import type { GossipHost } from './membership/gossip-host.ts'
 import { connect } from './sdk/connect.ts'
-import { TestCentral } from './testing/test-central.ts'
+import { TestCentral } from './test-central.test.kit.ts'
 
 const keyOf = (name: string): Uint8Array => new SeededRandom(name).bytes(32)
 

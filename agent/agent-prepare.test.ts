@@ -6,12 +6,12 @@ import type { DialLocal } from '../runtime/lib/ports/local-stream.ts'
 import { silentLogger } from '../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../runtime/lib/ports/node/node-random.ts'
-import { pollUntil } from '../simulations/kit/poll-until.ts'
-import { tempDir } from '../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { startAgent } from './agent.ts'
 import { connectClient } from './sdk/connect.ts'
 import { dialUnixSocket } from './socket/unix-socket.ts'
-import { TestCentral } from './testing/test-central.ts'
+import { TestCentral } from './test-central.test.kit.ts'
 
 test('a program without a listener that hangs keeps a candidate from being staged', async t => {
   const dataDir = tempDir(t)

@@ -9,14 +9,14 @@ import { type Logger, silentLogger } from '../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../runtime/lib/ports/node/node-random.ts'
 import { VirtualClock } from '../runtime/lib/ports/virtual-clock.ts'
-import { pollUntil } from '../simulations/kit/poll-until.ts'
-import { tempDir } from '../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { SEQS_PER_BOOT } from './central-link/central-link.ts'
 import { connect } from './sdk/connect.ts'
-import { DyingDisk } from './testing/dying-disk.ts'
+import { DyingDisk } from './dying-disk.test.kit.ts'
 import { CARRIED_BUNDLE_BYTES_MAX } from './store/generations.ts'
-import { TestCentral } from './testing/test-central.ts'
+import { TestCentral } from './test-central.test.kit.ts'
 
 interface World {
   readonly central: TestCentral

@@ -5,8 +5,8 @@ import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { type AgentOptions, startAgent } from '../agent.ts'
 
 /** An agent of the group `web`, as often as it is started. */

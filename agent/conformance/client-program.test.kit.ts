@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process'
 import { performance } from 'node:perf_hooks'
 import { promisify } from 'node:util'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import type { PollOptions } from '../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import type { PollOptions } from '../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import type { Language } from './languages.test.kit.ts'
 
 export const GROUP = 'payments-prod'

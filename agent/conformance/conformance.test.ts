@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
-import { findProgram } from '../../simulations/kit/system-program.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { build } from './client-program.test.kit.ts'
 import { LANGUAGES } from './languages.test.kit.ts'
 import { playMixedGroup } from './mixed-group.test.kit.ts'

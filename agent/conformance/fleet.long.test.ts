@@ -1,8 +1,8 @@
 import test from 'ava'
 import { CrashCluster } from '../../simulations/crash/crash-cluster.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { findProgram } from '../../simulations/kit/system-program.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { ClientProgram, GROUP } from './client-program.test.kit.ts'
 import { LANGUAGES } from './languages.test.kit.ts'
 

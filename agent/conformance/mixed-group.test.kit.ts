@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import { CrashCluster } from '../../simulations/crash/crash-cluster.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { ClientProgram, GROUP } from './client-program.test.kit.ts'
 import { LANGUAGES, type Language } from './languages.test.kit.ts'
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { ClientProgram, GROUP, PROCESS } from './client-program.test.kit.ts'
 import type { Language } from './languages.test.kit.ts'
 import {

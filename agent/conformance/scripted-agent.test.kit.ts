@@ -4,8 +4,8 @@ import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { type Entries, withWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import { FrameReader, frameOf } from '../socket/frame.ts'
 
 export type Fields = Readonly<Record<string, CborValue>>

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { testWithout } from '../../simulations/kit/test-with.ts'
-import { engineConformance } from './conformance.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import { engineConformance } from './conformance.test.kit.ts'
 import { scriptEngine } from './script.ts'
 import { Secrets } from './secrets.ts'
 import { findTerraform, terraformEngine } from './terraform/terraform.ts'

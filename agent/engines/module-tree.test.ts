@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { runnerOf } from './conformance.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { runnerOf } from './conformance.test.kit.ts'
 import { scriptEngine } from './script.ts'
 
 const sh = (text: string) => Buffer.from(`#!/bin/sh\n${text}\n`)

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 
 /** All modules make it in the apply, and print it there. */
 export const PASSWORD = 'correct-horse-battery'

@@ -5,7 +5,7 @@ import { wakeAtMs } from './group-core.ts'
 import type { Registration } from './group-service.ts'
 import { GONE_AFTER_MS } from './programs.ts'
 import { RECONNECT_MS, RESTART_MS } from './round.ts'
-import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './testing/group-driver.ts'
+import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './group-driver.test.kit.ts'
 
 const BAKE_MS = 600_000
 const [one, two] = [generation(1), generation(2)]

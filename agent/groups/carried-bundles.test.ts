@@ -1,6 +1,6 @@
 import test from 'ava'
 import { newsOf } from './group-views.ts'
-import { GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 

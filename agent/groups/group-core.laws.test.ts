@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { sameGeneration } from '../store/group-record.ts'
 import type { GroupState } from './group-state.ts'
-import { GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 /**
  * A group's core under any interleaving of desires, processes, a slow disk and link, crashes and time. The watcher

@@ -10,7 +10,7 @@ import {
   candidate,
   generation,
   process,
-} from './testing/group-driver.ts'
+} from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 

@@ -7,7 +7,7 @@ import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { createCommittedSigner } from '../../runtime/network/links/committed-proof.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
-import { GroupDriver, candidate, generation, process, proofOf } from './testing/group-driver.ts'
+import { GroupDriver, candidate, generation, process, proofOf } from './group-driver.test.kit.ts'
 import { readProof } from './group-proofs.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { GroupDriver, generation } from './testing/group-driver.ts'
+import { GroupDriver, generation } from './group-driver.test.kit.ts'
 
 test('a fetch that fails when its bundle came by another way takes nothing back', t => {
   const driver = new GroupDriver()

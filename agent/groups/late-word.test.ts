@@ -1,6 +1,6 @@
 import test from 'ava'
 import { wakeAtMs } from './group-core.ts'
-import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two] = [generation(1), generation(2)]
 const [billing, web] = [process('billing'), process('web')]

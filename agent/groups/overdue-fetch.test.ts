@@ -1,6 +1,6 @@
 import test from 'ava'
 import { wakeAtMs } from './group-core.ts'
-import { GroupDriver, generation } from './testing/group-driver.ts'
+import { GroupDriver, generation } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { PINNED_PROCESSES_MAX } from '../store/group-record.ts'
 import { RECONNECT_MS } from './round.ts'
-import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 const [billing, again] = [process('billing', '1'), process('billing', '2')]

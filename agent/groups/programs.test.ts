@@ -4,7 +4,7 @@ import { wakeAtMs } from './group-core.ts'
 import { RECONNECT_MS } from './round.ts'
 import { BOOT_LOOP_DEATHS } from './boot-loop-guard.ts'
 import { GONE_AFTER_MS, PROGRAM_FORGOTTEN_MS, UNHEARD_ENDS_MAX } from './programs.ts'
-import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 const billing = process('billing')

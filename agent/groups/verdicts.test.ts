@@ -2,7 +2,7 @@ import test from 'ava'
 import { RECONNECT_MS, RESTART_MS } from './round.ts'
 import { BOOT_LOOP_DEATHS } from './boot-loop-guard.ts'
 import { OBTAIN_TRIES_MAX } from './reconcile.ts'
-import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
+import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two] = [generation(1), generation(2)]
 const billing = process('billing')

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import {
   ASK_AFTER_MS,
   ASK_EVERY_MS,

@@ -4,7 +4,7 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import {
   decodeProof,
   encodeProof,

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import test from 'ava'
-import { findProgram } from '../../simulations/kit/system-program.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 
 const python = findProgram('python3')
 const declare =

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { freePort } from '../../simulations/kit/free-port.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { testWith, testWithout } from '../../simulations/kit/test-with.ts'
-import { serveGroups } from '../socket/testing/serve-groups.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { testWith, testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 
 const run = promisify(execFile)
 const PACKAGES = ['gunicorn', 'gevent', 'pyuwsgi', 'mypy', 'pyright', 'pydantic', 'openfeature-sdk']

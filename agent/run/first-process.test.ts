@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import test from 'ava'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { FIRST_PROCESS } from './first-process.ts'
 
 /** Says what it hears, and ends with 7 at the first SIGTERM. */

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { LastLines } from './program-output.ts'
 
 const MODULE = new URL('running-command.js', import.meta.url).href

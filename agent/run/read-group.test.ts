@@ -1,6 +1,6 @@
 import test from 'ava'
 import { parse } from 'yaml'
-import { serveGroups, socketPath } from '../socket/testing/serve-groups.ts'
+import { serveGroups, socketPath } from '../socket/serve-groups.test.kit.ts'
 import { type ReadGroupOptions, readGroup } from './read-group.ts'
 
 async function read(options: ReadGroupOptions): Promise<string> {

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { outcomes, patientClock, prepared, SERVICE, until } from './command-run.test.kit.ts'
 import { keepFiles, type KeepFilesOptions } from './keep-files.ts'
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { RunningCommand } from './running-command.ts'
 
 /** A server that says what it hears, and ends in peace a moment after the first signal. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { serveGroups } from '../socket/testing/serve-groups.ts'
+import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 import { connectClient } from './connect.ts'
 
 const CLIENTS = 10

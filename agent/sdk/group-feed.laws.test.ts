@@ -4,7 +4,7 @@ import { Machine } from '../../simulations/world/machine.ts'
 import { Program } from '../../simulations/world/program.ts'
 import { World } from '../../simulations/world/world.ts'
 import { startSocketServer } from '../socket/socket-server.ts'
-import { MemoryGroups } from '../socket/testing/memory-groups.ts'
+import { MemoryGroups } from '../socket/memory-groups.test.kit.ts'
 import { connectClient, type SocketClient } from './connect.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 60

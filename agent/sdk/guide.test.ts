@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import test from 'ava'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
-import { serveGroups } from '../socket/testing/serve-groups.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
+import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 
 // From the compiled test back to the repository.
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { serveGroups } from '../socket/testing/serve-groups.ts'
+import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 import { connectClient } from './connect.ts'
 
 test('a client begins with what replaced the values that it was told of first', async t => {

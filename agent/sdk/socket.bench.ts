@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { fileURLToPath } from 'node:url'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
-import { quantile } from '../../simulations/kit/statistics.ts'
+import { quantile } from '../../simulations/kit/statistics.test.kit.ts'
 import { openAgentConnection } from './agent-connection.ts'
 import { connect } from './connect.ts'
 import type { KonorClient } from './konor-client.ts'
@@ -29,7 +29,7 @@ const SDK_TIMED_GETS = 200_000
 export async function benchSocket(): Promise<SocketFigures> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-bench-'))
   const path = join(folder, 'agent.sock')
-  const script = fileURLToPath(new URL('../socket/testing/groups-process.js', import.meta.url))
+  const script = fileURLToPath(new URL('../socket/groups-process.test.kit.js', import.meta.url))
   const agent = spawn(process.execPath, [script, path, String(KEYS)], { stdio: ['pipe', 'pipe', 'inherit'] })
   await once(agent.stdout, 'data')
   try {

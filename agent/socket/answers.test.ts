@@ -6,7 +6,7 @@ import { ReportAnswers } from './answers.ts'
 import { ServedStates } from './served-states.ts'
 import type { Measured } from './session-context.ts'
 import { REPORTS_PER_SECOND_MAX } from './socket-limits.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 function prepared() {
   const clock = new VirtualClock()

@@ -4,7 +4,7 @@ import test from 'ava'
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { socketErrors } from '../../actors/vocabulary/errors/socket.ts'
 import * as limits from './socket-limits.ts'
-import { goldenFrames, renderGoldenFrames } from './testing/golden-frames.ts'
+import { goldenFrames, renderGoldenFrames } from './golden-frames.test.kit.ts'
 
 // From the compiled test back to the page of the repository.
 const PAGE = fileURLToPath(new URL('../../../docs/reference/socket-protocol.md', import.meta.url))

@@ -11,8 +11,8 @@ import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { FRAME_BODY_MAX_BYTES, frameOf } from './frame.ts'
 import { OUTBOUND_MAX_BYTES, OUTBOUND_PAUSE_BYTES, SNAPSHOT_PIECE_MAX_BYTES } from './socket-limits.ts'
 import { parseRequest } from './socket-messages.ts'
-import { RawClient } from './testing/raw-client.ts'
-import { type ServedGroups, serveGroups } from './testing/serve-groups.ts'
+import { RawClient } from './raw-client.test.kit.ts'
+import { type ServedGroups, serveGroups } from './serve-groups.test.kit.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */
 const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
@@ -196,7 +196,7 @@ test.serial('a crowd from another process meets the bound, honest clients go on,
   const served = await serveGroups(t, { connectionsMax: 512 })
   const answers = await honest(served)
   const beforeBytes = process.memoryUsage().rss
-  const script = fileURLToPath(new URL('./testing/crowd-process.js', import.meta.url))
+  const script = fileURLToPath(new URL('./crowd-process.test.kit.js', import.meta.url))
   const crowd = spawn(process.execPath, [script, served.path, '1000'], { stdio: ['pipe', 'pipe', 'inherit'] })
   t.teardown(() => crowd.kill('SIGKILL'))
   let told = { decided: 0, refusals: {} as Record<string, number> }

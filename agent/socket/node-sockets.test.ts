@@ -5,9 +5,9 @@ import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import { startNodeSockets } from './node-sockets.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
-import { RawClient } from './testing/raw-client.ts'
-import { socketPath } from './testing/serve-groups.ts'
+import { MemoryGroups } from './memory-groups.test.kit.ts'
+import { RawClient } from './raw-client.test.kit.ts'
+import { socketPath } from './serve-groups.test.kit.ts'
 import { listenUnixSocket, unixSocketListener } from './unix-socket.ts'
 
 async function start(t: ExecutionContext, main: string, bank: string): Promise<void> {

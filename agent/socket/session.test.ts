@@ -13,7 +13,7 @@ import {
   HELLO_TIMEOUT_MS,
   IDLE_PING_MS,
 } from './socket-limits.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 

@@ -5,8 +5,8 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { SNAPSHOT_PIECE_MAX_BYTES } from './socket-limits.ts'
-import { RawClient } from './testing/raw-client.ts'
-import { serveGroups, socketPath } from './testing/serve-groups.ts'
+import { RawClient } from './raw-client.test.kit.ts'
+import { serveGroups, socketPath } from './serve-groups.test.kit.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { decodeStatistics, isRefused, type Statistics } from '../../runtime/network/links/statistics-codec.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { createNodeGauge } from '../agent-host.ts'
 import { createVitals, PeerProbes, PROBES_MAX, PROBES_WINDOW_MS, VITALS_FRESH_MS } from './vitals.ts'
 

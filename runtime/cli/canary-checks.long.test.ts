@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import type { GroupView } from '../core/contract/views.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 const POLICY = `apiVersion: konorkestra/v1

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import type { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { freePort } from '../../simulations/kit/free-port.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { journalDirectory, placeJournal } from '../../simulations/kit/test-journal.ts'
+import type { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { journalDirectory, placeJournal } from '../../simulations/kit/test-journal.test.kit.ts'
 import { type Ran, runKonor, type RunOptions } from './run-konor.test.kit.ts'
 
 export const MANIFEST = `apiVersion: konorkestra/v1

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { DB, startOffering } from './deployments.test.kit.ts'
 
 test('a deployment that fails, drifts, is held back and is deleted says so at each verb', async t => {

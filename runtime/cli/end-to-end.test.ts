@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import test from 'ava'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
-import { isJournalInFiles } from '../../simulations/kit/test-journal.ts'
-import { testInFull } from '../../simulations/kit/test-in-full.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { isJournalInFiles } from '../../simulations/kit/test-journal.test.kit.ts'
+import { testInFull } from '../../simulations/kit/test-in-full.test.kit.ts'
 import type { GroupView, JobView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 

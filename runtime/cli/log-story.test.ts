@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import type { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { JobView } from '../core/contract/views.ts'
 import { startCluster } from './cluster.test.kit.ts'
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { freePort } from '../../simulations/kit/free-port.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { manifests } from '../core/governance/central.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 

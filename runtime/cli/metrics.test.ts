@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import test from 'ava'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 test('an agent tells its revisions, programs and staleness, and central its disk and its last backup', async t => {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
 test('a built-in policy is given to XState with its options, under a name that can be declared', async t => {

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 
 const RUN_BUNDLE = new URL('run-bundle.js', import.meta.url).href
 

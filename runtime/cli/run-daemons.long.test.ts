@@ -5,11 +5,11 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSy
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { freePort } from '../../simulations/kit/free-port.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
-import { testWith } from '../../simulations/kit/test-with.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 const testWithNginx = await testWith('nginx')

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { readValues } from './formats/read-values.ts'
 import { readText, readWord } from './text-file.ts'
 

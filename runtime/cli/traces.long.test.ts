@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import test from 'ava'
-import { type CollectedSpan, startCollector } from '../../simulations/kit/otlp-collector.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
+import { type CollectedSpan, startCollector } from '../../simulations/kit/otlp-collector.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
 test('a change is one trace from the span of its caller to the process that applied it', async t => {

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { findProgram } from '../../simulations/kit/system-program.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 
 /** The first build downloads and compiles the plugin framework. */
 export const GO_HANG_MS = 15 * 60_000

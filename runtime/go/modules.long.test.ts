@@ -1,7 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from '../cli/cluster.test.kit.ts'
 import { buildProgram, runTool, testNeeding, variablesFor } from './go.test.kit.ts'
 

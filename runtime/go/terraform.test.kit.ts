@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/index.ts'
 import { startPlatform } from '../../simulations/end-to-end/platform.test.kit.ts'
-import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { buildProgram, testNeeding, variablesFor } from './go.test.kit.ts'
 
 export const withTerraform = testNeeding('go', 'terraform')

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { journalConformance } from './conformance.ts'
+import { journalConformance } from './conformance.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 import { MemoryDisk, MemoryJournal } from './memory-journal.ts'
 import { fillJournal, readAll, sampleDraft } from './sample-records.test.kit.ts'

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { readOnlyView, testWithSmallDisk as test } from '../../simulations/kit/small-disk.ts'
+import { readOnlyView, testWithSmallDisk as test } from '../../simulations/kit/small-disk.test.kit.ts'
 import { backupDataDirectory } from './backup.ts'
 import { journalPaths } from './journal-paths.ts'
 import { lookInto } from './look-into.ts'

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
 /** The exit codes that konta promises. */

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { UpResult } from './compose.ts'
 import { doSteps } from './do-steps.ts'
 import { rejectedImages, type Step } from './plan-pass.ts'

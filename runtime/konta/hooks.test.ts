@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { Hooks } from './hooks.ts'
 import type { LookedRepository } from './look.ts'
 

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { lookAtRepositories, movedFrom, placesOf, problemsOf } from './look.ts'
 import { type AppState, type KontaState, NEW_APP } from './state.ts'
 

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { testWith } from '../../simulations/kit/test-with.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { openSecrets } from './open-secrets.ts'
 
 const testWithAge = await testWith('age')

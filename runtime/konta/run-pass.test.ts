@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { delimiter, join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { GroupProblem } from './look.ts'
 import { runPass } from './run-pass.ts'
 import { readState } from './state-file.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { NEW_APP, troublesWith } from './state.ts'
 import { readState, writeState } from './state-file.ts'
 import { readStatus } from './status.ts'

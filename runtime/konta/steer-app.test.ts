@@ -1,5 +1,5 @@
 import test from 'ava'
-import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { steerApp, withAsked } from './steer-app.ts'
 import { NEW_APP, withEntry, type Release } from './state.ts'
 import { readState, writeState } from './state-file.ts'

@@ -1,7 +1,7 @@
 import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { SeededRandom } from '../lib/ports/seeded-random.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { kontaServer, testWithDocker } from './server.test.kit.ts'
 
 /** `KONTA_STORM_MS=3600000` is the hour before a release. */

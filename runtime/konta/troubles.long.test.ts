@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, realpathSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
 /** The exit codes that konta promises. */

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks'
 import type { Etcd3, Watcher } from 'etcd3'
 import { connect } from '../../agent/sdk/connect.ts'
 import type { KonorClient } from '../../agent/sdk/konor-client.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { BenchContext } from './bench.ts'
 
 /** Names that are remembered although nobody has asked for them yet. */

@@ -1,4 +1,4 @@
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import type { Figure } from './figure.ts'
 
 /** What a benchmark may use: `teardown` undoes what it started when it ends, last in, first out. */

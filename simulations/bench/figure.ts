@@ -1,4 +1,4 @@
-import { mean, quantile } from '../kit/statistics.ts'
+import { mean, quantile } from '../kit/statistics.test.kit.ts'
 
 /** What a goal speaks of: the main number, the 99th percentile, or the ratio to what runs beside. */
 export type GoalOf = 'value' | 'p99' | 'ratio'

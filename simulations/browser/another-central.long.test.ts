@@ -1,7 +1,7 @@
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CentralsCluster } from '../end-to-end/centrals-cluster.ts'
-import { needSystemProgram } from '../kit/system-program.ts'
-import { testWith } from '../kit/test-with.ts'
+import { needSystemProgram } from '../kit/system-program.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const MANIFEST = `

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
-import { paste } from '../kit/paste-line.ts'
-import { testWith } from '../kit/test-with.ts'
+import { paste } from '../kit/paste-line.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { Person } from './browse.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'
 

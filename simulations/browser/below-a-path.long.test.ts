@@ -3,7 +3,7 @@ import { createServer, request as ask } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { ExecutionContext } from 'ava'
 import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const testInBrowser = await testWith('chromium')

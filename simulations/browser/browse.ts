@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { CrashCluster } from '../crash/crash-cluster.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 

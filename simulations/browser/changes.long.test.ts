@@ -1,7 +1,7 @@
 import type { HistoryView, Page } from '../../runtime/core/contract/views.ts'
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWith } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { RecordsView } from '../../runtime/core/contract/record-views.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 import { startFleet } from './fleet.ts'
 

@@ -1,7 +1,7 @@
 import { FILE, startArgoCluster, startDelivery } from '../end-to-end/deliver.test.kit.ts'
 import { DB } from '../end-to-end/platform.test.kit.ts'
-import { missingForKubernetes } from '../kit/kubernetes-api.ts'
-import { testWith, testWithout } from '../kit/test-with.ts'
+import { missingForKubernetes } from '../kit/kubernetes-api.test.kit.ts'
+import { testWith, testWithout } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const HANG_MS = 120_000

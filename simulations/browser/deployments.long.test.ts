@@ -1,6 +1,6 @@
 import { PASSWORD } from '../../agent/engines/modules.test.kit.ts'
 import { DB, startPlatform } from '../end-to-end/platform.test.kit.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const FORM = {

@@ -1,7 +1,7 @@
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWith } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const GROUPS = [

@@ -1,6 +1,6 @@
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWith } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const KEEP = 'Keep the running version'

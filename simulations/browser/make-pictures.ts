@@ -4,7 +4,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { describeMissing, needSystemProgram } from '../kit/system-program.ts'
+import { describeMissing, needSystemProgram } from '../kit/system-program.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 import { startFleet } from './fleet.ts'
 

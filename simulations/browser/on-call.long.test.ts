@@ -1,8 +1,8 @@
 import type { Locator, Page } from 'playwright-core'
 import type { GroupView } from '../../runtime/core/contract/views.ts'
-import { paste } from '../kit/paste-line.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWith } from '../kit/test-with.ts'
+import { paste } from '../kit/paste-line.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 import { type Fleet, REFUSAL, startFleet } from './fleet.ts'
 

@@ -1,8 +1,8 @@
 import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
 import { governed } from '../../runtime/core/governance/central.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWith } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const GROUPS = [

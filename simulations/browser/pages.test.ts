@@ -1,5 +1,5 @@
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')

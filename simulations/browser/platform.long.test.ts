@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DB, startPlatform } from '../end-to-end/platform.test.kit.ts'
-import { tempDir } from '../kit/temp-dir.ts'
-import { testWith } from '../kit/test-with.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const NETWORK = '/platform/network'

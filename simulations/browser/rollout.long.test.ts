@@ -1,4 +1,4 @@
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 import { REFUSAL, startFleet } from './fleet.ts'
 

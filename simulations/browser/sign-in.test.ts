@@ -1,8 +1,8 @@
 import { governed, manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { OidcProvider } from '../../runtime/core/identity/oidc-provider.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
-import { CLIENT, TestOidcProvider } from '../kit/oidc-provider.ts'
-import { testWith } from '../kit/test-with.ts'
+import { CLIENT, TestOidcProvider } from '../kit/oidc-provider.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser } from './browse.ts'
 
 const testInBrowser = await testWith('chromium')

@@ -1,5 +1,5 @@
 import { startUpgrades } from '../end-to-end/upgrades.test.kit.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, Person } from './browse.ts'
 
 const testInBrowser = await testWith('chromium')

@@ -7,7 +7,7 @@ import type {
   JobView,
   Page,
 } from '../../runtime/core/contract/views.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 /** A central may stand still for long before it is killed: a request that hangs must not hang the test. */
 const REQUEST_TIMEOUT_MS = 60_000

@@ -1,7 +1,7 @@
-import { ChildProgram } from '../kit/child-program.ts'
-import { KONOR_MAIN } from '../kit/spawn-konor.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
-import { journalVariables } from '../kit/test-journal.ts'
+import { ChildProgram } from '../kit/child-program.test.kit.ts'
+import { KONOR_MAIN } from '../kit/spawn-konor.test.kit.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
+import { journalVariables } from '../kit/test-journal.test.kit.ts'
 
 export type MemberKind = 'central' | 'agent' | 'process'
 

@@ -3,11 +3,11 @@ import test, { type ExecutionContext } from 'ava'
 import type { NodeView } from '../../runtime/core/contract/views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { manifest } from '../crash/crash-cluster.ts'
-import type { ChildProgram } from '../kit/child-program.ts'
-import { freePort } from '../kit/free-port.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
-import { tempDir } from '../kit/temp-dir.ts'
+import type { ChildProgram } from '../kit/child-program.test.kit.ts'
+import { freePort } from '../kit/free-port.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
 
 /** Fields of the log lines that tell what an agent believes of others, and its own name. */
 interface LogFields {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import test, { type ExecutionContext } from 'ava'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
-import { ChildProgram } from '../kit/child-program.ts'
+import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import type { LoopReport } from './loop-report.ts'
 
 const LOOP_READER_MAIN = fileURLToPath(new URL('loop-reader-process.js', import.meta.url))

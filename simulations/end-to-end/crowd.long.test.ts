@@ -5,7 +5,7 @@ import { CONNECTIONS_MAX } from '../../agent/socket/socket-limits.ts'
 import { LINK_HANDSHAKES_MAX } from '../../runtime/network/links/tcp-limits.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import type { Member } from '../crash/member.ts'
-import { ChildProgram } from '../kit/child-program.ts'
+import { ChildProgram } from '../kit/child-program.test.kit.ts'
 
 const CROWD_MAIN = fileURLToPath(new URL('crowd-process.js', import.meta.url))
 /** Well above what is let in. */

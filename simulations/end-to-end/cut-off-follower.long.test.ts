@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CentralView } from '../../runtime/core/contract/fleet-views.ts'
-import { testWith } from '../kit/test-with.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { CentralsCluster } from './centrals-cluster.ts'
 
 /** Longer than a follower listens until it takes nobody to lead, and so long again for what it may do then. */

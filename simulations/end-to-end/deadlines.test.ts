@@ -1,5 +1,5 @@
 import test from 'ava'
-import { RawClient } from '../../agent/socket/testing/raw-client.ts'
+import { RawClient } from '../../agent/socket/raw-client.test.kit.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 
 test('a process is told the time that the policy of its group gives, in every kind of rollout', async t => {

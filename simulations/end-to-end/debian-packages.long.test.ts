@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { pollUntil } from '../kit/poll-until.ts'
-import { findProgram } from '../kit/system-program.ts'
-import { bootSystemdMachine, missingForSystemdMachine } from '../kit/systemd-machine.ts'
-import { tempDir } from '../kit/temp-dir.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { findProgram } from '../kit/system-program.test.kit.ts'
+import { bootSystemdMachine, missingForSystemdMachine } from '../kit/systemd-machine.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const TEST_TIMEOUT_MS = 20 * 60_000

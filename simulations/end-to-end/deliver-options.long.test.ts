@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { SyncView } from '../../runtime/core/contract/source-views.ts'
-import { type KubernetesApi, missingForKubernetes } from '../kit/kubernetes-api.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { type KubernetesApi, missingForKubernetes } from '../kit/kubernetes-api.test.kit.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 import { CHART, FILE, HOME, NAME, startArgoCluster, startDelivery } from './deliver.test.kit.ts'
 import { DB } from './platform.test.kit.ts'
 

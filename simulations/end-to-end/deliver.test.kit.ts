@@ -3,8 +3,8 @@ import type { ExecutionContext } from 'ava'
 import { APPLICATION_DEFINITION, PlayedArgo } from '../../agent/engines/deliver/argo.test.kit.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { namesOf } from '../../agent/engines/kubernetes/objects.ts'
-import { type KubernetesApi, startKubernetes } from '../kit/kubernetes-api.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import { type KubernetesApi, startKubernetes } from '../kit/kubernetes-api.test.kit.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 
 export const { name: NAME, namespace: HOME } = namesOf(DB)

@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import test from 'ava'
 import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 
 const withTerraform =

@@ -4,7 +4,7 @@ import { PASSWORD } from '../../agent/engines/modules.test.kit.ts'
 import { connect } from '../../agent/sdk/connect.ts'
 import type { JobLogView } from '../../runtime/core/contract/deployment-views.ts'
 import type { GroupView } from '../../runtime/core/contract/views.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { DB, filesWith, startPlatform } from './platform.test.kit.ts'
 
 test('an order is made once, reaches a running process, loses nothing unasked, and goes when it is gone', async t => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
 import type { AlertView } from '../../runtime/core/contract/analytics-views.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 
 /** The thing is the file `size`. The files `broken` and `hangs` make its plan fail, or hang and ignore SIGTERM. */

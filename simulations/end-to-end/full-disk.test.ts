@@ -3,10 +3,10 @@ import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ControlClient } from '../crash/control-client.ts'
 import { manifest } from '../crash/crash-cluster.ts'
-import { freePort } from '../kit/free-port.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { smallDisk, testWithSmallDisk } from '../kit/small-disk.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
+import { freePort } from '../kit/free-port.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { smallDisk, testWithSmallDisk } from '../kit/small-disk.test.kit.ts'
+import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 
 const VALUE_BYTES = 150_000
 

@@ -5,7 +5,7 @@ import type { GossipView } from '../../runtime/core/contract/fleet-views.ts'
 import type { NodeView } from '../../runtime/core/contract/views.ts'
 import { createTcpTransport } from '../../runtime/network/links/tcp-link.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 // Agents of one process show much of this every day: `agent/agent-gossip.test.ts`.
 const GROUPS = [{ name: 'web', uses: 'eventual' }]

@@ -4,7 +4,7 @@ import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
 import type { DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
 import type { DependenciesView, QuotaView } from '../../runtime/core/contract/platform-views.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 import { filesWith, startPlatform } from './platform.test.kit.ts'
 
 const withTerraform = findTerraform() === undefined ? testWithout('this test needs tofu or terraform') : test

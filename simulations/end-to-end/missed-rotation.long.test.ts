@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import test from 'ava'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 
 test.serial(
   'without central, a node that missed two rotations gets in again, and a removed one stays out',

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import type { HealthView } from '../../runtime/core/contract/reads.ts'
-import { onlyUser, permissionsOfGuide, withoutPermission } from '../kit/nats-permissions.ts'
-import { startNats } from '../kit/nats-servers.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
-import { testWith } from '../kit/test-with.ts'
+import { onlyUser, permissionsOfGuide, withoutPermission } from '../kit/nats-permissions.test.kit.ts'
+import { startNats } from '../kit/nats-servers.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
 const LONG = { timeoutMs: 120_000 }

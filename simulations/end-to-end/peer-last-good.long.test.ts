@@ -1,6 +1,6 @@
 import test from 'ava'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 /** What `konor read web -o json` prints. */
 interface Reading {

@@ -5,7 +5,7 @@ import { moduleOf, type ModuleOrName, worldOf } from '../../agent/engines/module
 import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
 import type { DeploymentState, DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 export const DB = '/shop/orders-db'
 const HANG_MS = 90_000

@@ -8,11 +8,15 @@ import { promisify } from 'node:util'
 import test from 'ava'
 import { parseDocument } from 'yaml'
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
-import { busyboxImage } from '../kit/container-images.ts'
-import { type KubernetesNode, missingForKubernetesNode, startKubernetesNode } from '../kit/kubernetes-node.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { tempDir } from '../kit/temp-dir.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { busyboxImage } from '../kit/container-images.test.kit.ts'
+import {
+  type KubernetesNode,
+  missingForKubernetesNode,
+  startKubernetesNode,
+} from '../kit/kubernetes-node.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const CHART = join(ROOT, 'docs/install/helm/konorkestra')

@@ -1,7 +1,7 @@
 import test from 'ava'
-import { RawClient } from '../../agent/socket/testing/raw-client.ts'
+import { RawClient } from '../../agent/socket/raw-client.test.kit.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 /** Registers `shop` on the socket of n1. The test decides what it acknowledges and how it ends. */
 async function startShop(cluster: CrashCluster, instance: string): Promise<RawClient> {

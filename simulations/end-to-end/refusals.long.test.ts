@@ -3,9 +3,9 @@ import test from 'ava'
 import type { Page, TokenView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { konorArgs, Member } from '../crash/member.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
-import { isJournalInFiles } from '../kit/test-journal.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
+import { isJournalInFiles } from '../kit/test-journal.test.kit.ts'
 
 const GROUPS = [{ name: 'web', uses: 'eventual' }]
 

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks'
-import { quantile } from '../kit/statistics.ts'
-import { needSystemProgram } from '../kit/system-program.ts'
+import { quantile } from '../kit/statistics.test.kit.ts'
+import { needSystemProgram } from '../kit/system-program.test.kit.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
 /** What several centrals cost their users: how long writes wait for a new leader, and how far behind the others are. */

@@ -4,7 +4,7 @@ import type { JobView, KeyView } from '../../runtime/core/contract/views.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { Operation } from '../checkers/linearizable.ts'
 import type { Answer } from '../crash/control-client.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Central } from './centrals-cluster.ts'
 
 /** The longest that any request waits for some central that answers it: no fault lasts half as long. */

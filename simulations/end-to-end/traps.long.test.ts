@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import test from 'ava'
 import type { JobView, RevisionView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
-import { journalDirectory, placeJournal } from '../kit/test-journal.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { journalDirectory, placeJournal } from '../kit/test-journal.test.kit.ts'
 
 const SMALL = { nodes: 2, processesPerNode: 1 }
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { ChildProgram } from '../kit/child-program.ts'
+import type { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { startUpgrades } from './upgrades.test.kit.ts'
 
 async function kill(program: ChildProgram): Promise<void> {

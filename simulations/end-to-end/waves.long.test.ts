@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 /** Policies that do not go to all at once, with little patience. */
 const POLICIES = {

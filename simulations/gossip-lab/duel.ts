@@ -1,6 +1,6 @@
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
-import { needSystemProgram } from '../kit/system-program.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import { needSystemProgram } from '../kit/system-program.test.kit.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { fillPack, type KillRound, killOnce } from './kill-rounds.ts'
 import { findNamespaces } from './namespaces.ts'
 import { OurPack } from './our-pack.ts'

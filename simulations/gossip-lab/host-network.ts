@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { needSystemProgram } from '../kit/system-program.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import { needSystemProgram } from '../kit/system-program.test.kit.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { findNamespaces } from './namespaces.ts'
 
 const run = promisify(execFile)

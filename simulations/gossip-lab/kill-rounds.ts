@@ -1,4 +1,4 @@
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Pack } from './pack.ts'
 
 /** What one death and one arrival took, in milliseconds. */

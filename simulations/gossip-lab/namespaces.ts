@@ -1,8 +1,8 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { needSystemProgram } from '../kit/system-program.ts'
-import type { TeardownContext } from '../kit/teardown-context.ts'
+import { needSystemProgram } from '../kit/system-program.test.kit.ts'
+import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
 const run = promisify(execFile)
 

@@ -1,4 +1,4 @@
-import type { ChildProgram } from '../kit/child-program.ts'
+import type { ChildProgram } from '../kit/child-program.test.kit.ts'
 import type { Sightings } from './sightings.ts'
 
 /** Real processes that watch one another: ours, or somebody else's beside them. */

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
-import { pollUntil } from '../kit/poll-until.ts'
-import { testWithout } from '../kit/test-with.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { testWithout } from '../kit/test-with.test.kit.ts'
 import { HASTY } from './hasty.ts'
 import { findHostNetworks, type HostNetwork } from './host-network.ts'
 import { untilAgreed } from './kill-rounds.ts'

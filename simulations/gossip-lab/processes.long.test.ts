@@ -1,7 +1,7 @@
 import test from 'ava'
 import { fillPack, killOnce } from './kill-rounds.ts'
 import { OurPack } from './our-pack.ts'
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { rotateKeys } from './rotate-keys.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'

@@ -1,4 +1,4 @@
-import { pollUntil } from '../kit/poll-until.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Answer, OurPack } from './our-pack.ts'
 import { FIRST_KEY } from './member-words.ts'
 

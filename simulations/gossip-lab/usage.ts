@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { processorMs } from '../kit/resources.ts'
+import { processorMs } from '../kit/resources.test.kit.ts'
 import { nowMs, type Pack } from './pack.ts'
 
 /** What a pack has used, by counters of the kernel; differences of two say what it used in between. */

@@ -1,5 +1,5 @@
 import { PRESETS, type PresetName } from '../../runtime/network/gossip/core/config.ts'
-import { mean, quantile } from '../kit/statistics.ts'
+import { mean, quantile } from '../kit/statistics.test.kit.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { createCluster, type Protocol } from './cluster.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'

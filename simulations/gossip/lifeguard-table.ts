@@ -1,4 +1,4 @@
-import { quantile } from '../kit/statistics.ts'
+import { quantile } from '../kit/statistics.test.kit.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { createCluster, type Protocol } from './cluster.ts'
 import { ours } from './detection-table.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ours, runSpread } from './detection-table.ts'
-import { quantile } from '../kit/statistics.ts'
+import { quantile } from '../kit/statistics.test.kit.ts'
 
 const full = process.env.KONOR_TEST === 'full'
 const LOSS = 0.25

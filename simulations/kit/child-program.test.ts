@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import test from 'ava'
-import { ChildProgram } from './child-program.ts'
-import { pollUntil } from './poll-until.ts'
-import type { TeardownContext } from './teardown-context.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 const node = process.execPath
 

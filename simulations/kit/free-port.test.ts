@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import test from 'ava'
-import { freePort } from './free-port.ts'
+import { freePort } from './free-port.test.kit.ts'
 
 test('a free TCP port can be bound', async t => {
   const port = await freePort()

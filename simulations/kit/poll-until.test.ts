@@ -1,5 +1,5 @@
 import test from 'ava'
-import { pollUntil } from './poll-until.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
 
 test('returns the first thing that is neither undefined, false nor null', async t => {
   const answers = [undefined, false, null, 0]

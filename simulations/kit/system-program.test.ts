@@ -3,9 +3,9 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
-import { describeMissing, findProgram } from './system-program.ts'
-import { tempDir } from './temp-dir.ts'
-import { testWith } from './test-with.ts'
+import { describeMissing, findProgram } from './system-program.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
+import { testWith } from './test-with.test.kit.ts'
 
 const run = promisify(execFile)
 

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../kit/temp-dir.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { findProjectRoot } from './project-files.ts'
 
 const program = join(findProjectRoot(), '.ci', 'closing-line.mjs')

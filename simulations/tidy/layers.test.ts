@@ -92,9 +92,9 @@ test('each layer refuses what lies above it', t => {
     ['policies/strong/a.ts', '../../runtime/core/kernel/fold.ts'],
     ['runtime/lib/ports/a.ts', '../kernel/fold.ts'],
     ['runtime/core/leader/a.ts', '../../agent/store/store.ts'],
-    ['runtime/core/leader/a.ts', '../../simulations/kit/poll-until.ts'],
+    ['runtime/core/leader/a.ts', '../../simulations/kit/poll-until.test.kit.ts'],
     ['runtime/core/leader/a.ts', './dispatcher.test.ts'],
-    ['runtime/core/leader/a.ts', '../journal/conformance.ts'],
+    ['runtime/core/leader/a.ts', '../journal/conformance.test.kit.ts'],
     ['runtime/core/leader/a.ts', 'fastify'],
     ['runtime/core/manifest/a.ts', 'fast-check'],
     ['agent/store/a.ts', '../../runtime/server/central/central.ts'],
@@ -118,7 +118,7 @@ test('each layer may use what lies below it', t => {
     ['runtime/cli/a.ts', '../../agent/agent.ts'],
     ['agent/store/a.ts', '../../runtime/network/links/link.ts'],
     ['agent/sdk/a.ts', '../socket/frame.ts'],
-    ['runtime/core/leader/a.test.ts', '../../simulations/kit/poll-until.ts'],
+    ['runtime/core/leader/a.test.ts', '../../simulations/kit/poll-until.test.kit.ts'],
     ['simulations/world/a.ts', '../../agent/agent.ts'],
   ]
   for (const [path, specifier] of allowed)

@@ -151,7 +151,6 @@ const SHIPPED_SIMULATIONS = [
 export function isTestOnly(path: string): boolean {
   return (
     /\.(test|test\.kit|bench)\.ts$/.test(path) ||
-    /(^|\/|-)conformance[^/]*\.ts$/.test(path) ||
     (path.startsWith('simulations/') && !SHIPPED_SIMULATIONS.some(folder => path.startsWith(folder)))
   )
 }

@@ -2,7 +2,7 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process'
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../kit/temp-dir.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { findProjectRoot, readProjectFiles } from './project-files.ts'
 
 const ROOT = findProjectRoot()

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { testLinkConformance } from '../../runtime/network/links/conformance.ts'
+import { testLinkConformance } from '../../runtime/network/links/conformance.test.kit.ts'
 import { createKeyPair } from '../../runtime/network/links/secret-stream.ts'
 import { Machine } from './machine.ts'
 import { Network } from './network.ts'

@@ -6,10 +6,10 @@ import {
   type KubernetesApi,
   missingForKubernetes,
   startKubernetes,
-} from '../../../simulations/kit/kubernetes-api.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { testWithout } from '../../../simulations/kit/test-with.ts'
-import { runnerOf } from '../conformance.ts'
+} from '../../../simulations/kit/kubernetes-api.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
+import { runnerOf } from '../conformance.test.kit.ts'
 import { findOnPath } from '../engine-process.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
 import { namesOf } from '../kubernetes/objects.ts'

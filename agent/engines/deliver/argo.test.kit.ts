@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
+import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../../simulations/kit/teardown-context.test.kit.ts'
 import { documentsIn, type KubeObject } from '../kubernetes/objects.ts'
 import type { Application } from './application.ts'
 

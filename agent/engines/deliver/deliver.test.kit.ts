@@ -1,7 +1,7 @@
 import type { ExecutionContext } from 'ava'
 import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Task } from '../../../runtime/network/links/runner-protocol.ts'
-import { runnerOf } from '../conformance.ts'
+import { runnerOf } from '../conformance.test.kit.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
 import { namesOf } from '../kubernetes/objects.ts'
 import type { Report } from '../task-work.ts'

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import test from 'ava'
 import fc from 'fast-check'
-import { findProgram } from '../../../simulations/kit/system-program.ts'
-import { testWithout } from '../../../simulations/kit/test-with.ts'
+import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
+import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { documentsIn } from '../kubernetes/objects.ts'
 import { manifestText } from './manifest-text.ts'
 

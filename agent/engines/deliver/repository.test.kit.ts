@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { buffer } from 'node:stream/consumers'
-import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import type { TeardownContext } from '../../../simulations/kit/teardown-context.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 
 const ANA = ['-c', 'user.name=Ana', '-c', 'user.email=ana@example.com', '-c', 'commit.gpgsign=false']
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { clusterTests, finishJob, job, LONG, map, NAME, said, secret } from './engines.test.kit.ts'
 import type { KubeObject } from './objects.ts'
 

@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import {
   clusterTests,
   finishJob,

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import type { EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
-import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
+import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../../simulations/kit/teardown-context.test.kit.ts'
 import { PASSWORD, worldOf } from '../modules.test.kit.ts'
 import type { KubeObject } from './objects.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { serveGroups } from '../../../agent/socket/testing/serve-groups.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { serveGroups } from '../../../agent/socket/serve-groups.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 
 const WELL = () => undefined

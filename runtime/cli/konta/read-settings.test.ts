@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { reloadedSettings } from './read-settings.ts'
 

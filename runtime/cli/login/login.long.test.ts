@@ -1,9 +1,13 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { CLIENT, TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../../simulations/kit/spawn-konor.ts'
+import {
+  CLIENT,
+  TERMINAL_CLIENT_ID,
+  TestOidcProvider,
+} from '../../../simulations/kit/oidc-provider.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from '../cluster.test.kit.ts'
 import { runKonor } from '../run-konor.test.kit.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { TerminalSignIn } from '../../core/identity/terminal-sign-in.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { loginOf, SavedLogin } from './saved-login.ts'

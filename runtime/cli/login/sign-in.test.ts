@@ -1,5 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
-import { type Quirks, TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
+import {
+  type Quirks,
+  TERMINAL_CLIENT_ID,
+  TestOidcProvider,
+} from '../../../simulations/kit/oidc-provider.test.kit.ts'
 import type { TerminalClient } from '../../core/identity/identity-provider.ts'
 import { type SignInChoices, TerminalSignIn, type Tokens } from '../../core/identity/terminal-sign-in.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'

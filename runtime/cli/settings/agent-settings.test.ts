@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { decodeToken, encodeToken } from '../../../actors/vocabulary/token.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { withTokensOf } from './agent-settings.ts'
 
 const FIELDS = {

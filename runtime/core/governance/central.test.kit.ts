@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { type CentralOptions, startCentral } from '../../server/central/start-central.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'

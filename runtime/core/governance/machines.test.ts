@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { decodeToken } from '../../../actors/vocabulary/token.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../network/links/link-codec.ts'
 import { createKeyPair } from '../../network/links/secret-stream.ts'
 import type { AgentMessage, CentralMessage } from '../../network/links/protocol.ts'

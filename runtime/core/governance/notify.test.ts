@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { everythingIn } from '../../journal/everything-in.test.kit.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { governed, manifests } from './central.test.kit.ts'
 
 interface Got {

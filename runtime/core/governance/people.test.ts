@@ -1,5 +1,5 @@
 import test from 'ava'
-import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
+import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider.test.kit.ts'
 import { SESSION_MS } from '../../server/api/sessions/sessions.ts'
 import { OidcProvider } from '../identity/oidc-provider.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'

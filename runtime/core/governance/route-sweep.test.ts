@@ -2,7 +2,7 @@
 // A new route fails here until its path parameters and its body can be filled in.
 
 import test, { type ExecutionContext } from 'ava'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { manifests } from './central.test.kit.ts'
 import { BANK, NAMED, PRIVATE, markedCluster } from './marked-cluster.test.kit.ts'
 import { type Member, outcome, twoTeams } from './two-teams.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
+import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider.test.kit.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { OidcProvider } from './oidc-provider.ts'

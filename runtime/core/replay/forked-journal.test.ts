@@ -1,5 +1,5 @@
 import test from 'ava'
-import { journalConformance } from '../../journal/conformance.ts'
+import { journalConformance } from '../../journal/conformance.test.kit.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { fillJournal, readAll, sampleDraft } from '../../journal/sample-records.test.kit.ts'
 import { throwsCode } from '../../journal/throws-code.test.kit.ts'

@@ -1,8 +1,8 @@
-import { ChildProgram } from '../../../simulations/kit/child-program.ts'
-import { freePort } from '../../../simulations/kit/free-port.ts'
-import { selfSigned } from '../../../simulations/kit/self-signed.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import { testWith } from '../../../simulations/kit/test-with.ts'
+import { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
+import { freePort } from '../../../simulations/kit/free-port.test.kit.ts'
+import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { connectNats } from './connect-nats.ts'
 import { natsAddressOf } from './nats-address.ts'
 

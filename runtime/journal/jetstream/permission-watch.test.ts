@@ -1,8 +1,12 @@
 import test, { type ExecutionContext } from 'ava'
-import { onlyUser, permissionsOfGuide, withoutPermission } from '../../../simulations/kit/nats-permissions.ts'
-import { startNats } from '../../../simulations/kit/nats-servers.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { testWith } from '../../../simulations/kit/test-with.ts'
+import {
+  onlyUser,
+  permissionsOfGuide,
+  withoutPermission,
+} from '../../../simulations/kit/nats-permissions.test.kit.ts'
+import { startNats } from '../../../simulations/kit/nats-servers.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { logNames } from './log-names.ts'

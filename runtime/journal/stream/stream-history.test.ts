@@ -1,13 +1,13 @@
 import test from 'ava'
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import {
   appendNaming,
   atOnce,
   checkpointNaming,
   dropHistory,
   historyConformance,
-} from '../history-conformance.ts'
+} from '../history-conformance.test.kit.ts'
 import { LIVE_RECORDS_MIN, sweepBlobs } from '../retention.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { throwsCode } from '../throws-code.test.kit.ts'

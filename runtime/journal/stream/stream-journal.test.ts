@@ -1,6 +1,6 @@
 import test from 'ava'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
-import { journalConformance } from '../conformance.ts'
+import { journalConformance } from '../conformance.test.kit.ts'
 import { createImpatientClock } from './impatient-clock.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import { StreamJournal } from './stream-journal.ts'

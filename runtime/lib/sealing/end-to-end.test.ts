@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { spawnKonor } from '../../../simulations/kit/spawn-konor.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from '../../cli/cluster.test.kit.ts'
 import { everythingIn } from '../../journal/everything-in.test.kit.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { startCollector } from '../../../simulations/kit/otlp-collector.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { startCollector } from '../../../simulations/kit/otlp-collector.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { silentLogger } from '../ports/logger.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
 import { GATHER_MS, OtlpExporter, SPANS_WAITING_MAX } from './otlp-exporter.ts'

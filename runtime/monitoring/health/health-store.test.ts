@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { Connection } from '../../journal/sqlite/connection.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import type { HealthMeasures, HealthStore, Resolution, Retention } from './health-store.ts'

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
-import { testLinkConformance } from './conformance.ts'
+import { testLinkConformance } from './conformance.test.kit.ts'
 import { createMemoryTransport } from './memory-link.ts'
 import { createKeyPair } from './secret-stream.ts'
 

@@ -15,7 +15,7 @@ import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { openAnalytics, type CentralAnalyticsOptions } from './open-analytics.ts'
 
 const LOOK_MS = 10_000

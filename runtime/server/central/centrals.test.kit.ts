@@ -1,4 +1,4 @@
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { LEASE_MS } from '../../core/leader/lease.ts'
 import { TestSharedLog } from '../../core/leader/shared-log.test.kit.ts'
 import { createMemoryTransport } from '../../network/links/memory-link.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { LEASE_MS } from '../../core/leader/lease.ts'
 import { compacted } from '../../journal/retention.ts'
 import { ADMIN, TestCentrals } from './centrals.test.kit.ts'

@@ -13,8 +13,8 @@ import {
 } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { expectStatus, followEvents } from '../programs/http-client.ts'
-import { processorMs, residentBytes } from '../../kit/resources.ts'
-import { quantile } from '../../kit/statistics.ts'
+import { processorMs, residentBytes } from '../../kit/resources.test.kit.ts'
+import { quantile } from '../../kit/statistics.test.kit.ts'
 import { measureSyncFloor } from './disk.ts'
 
 const ROUNDS = 3

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks'
 import { fileURLToPath } from 'node:url'
-import { ChildProgram } from '../../kit/child-program.ts'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { applyManifests, createToken, groupManifests, untilServed } from '../programs/central.ts'

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { benchSqliteJournal } from '../../../runtime/journal/sqlite-journal.bench.ts'
-import { tempDir } from '../../kit/temp-dir.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import { type Figure, type Measured, spreadOf } from '../figure.ts'
 

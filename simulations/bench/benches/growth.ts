@@ -2,7 +2,7 @@ import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { saidAfter, startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
-import { quantile } from '../../kit/statistics.ts'
+import { quantile } from '../../kit/statistics.test.kit.ts'
 
 const FEW = 200
 const MANY = 2_000

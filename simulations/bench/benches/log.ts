@@ -1,6 +1,6 @@
 import { benchJetStream } from '../../../runtime/journal/jetstream/jetstream.bench.ts'
-import { startNats } from '../../kit/nats-servers.ts'
-import { needSystemProgram } from '../../kit/system-program.ts'
+import { startNats } from '../../kit/nats-servers.test.kit.ts'
+import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 

@@ -1,8 +1,8 @@
 import { chromium, type Page } from 'playwright-core'
 import type { CourseView } from '../../../runtime/core/contract/course-views.ts'
 import { startFleet } from '../../browser/fleet.ts'
-import { quantile } from '../../kit/statistics.ts'
-import { needSystemProgram } from '../../kit/system-program.ts'
+import { quantile } from '../../kit/statistics.test.kit.ts'
+import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench } from '../bench.ts'
 import { signedIn } from './inspector.ts'
 

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import type { ChildProgram } from '../../kit/child-program.ts'
-import { spawnKonor } from '../../kit/spawn-konor.ts'
-import { tempDir } from '../../kit/temp-dir.ts'
+import type { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import {
   applyManifests,

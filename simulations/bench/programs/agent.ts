@@ -1,7 +1,7 @@
 import { join } from 'node:path'
-import type { ChildOptions, ChildProgram } from '../../kit/child-program.ts'
-import { spawnKonor } from '../../kit/spawn-konor.ts'
-import { tempDir } from '../../kit/temp-dir.ts'
+import type { ChildOptions, ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 
 export interface AgentProgram {

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ChildProgram } from '../../kit/child-program.ts'
-import { freePort } from '../../kit/free-port.ts'
-import { tempDir } from '../../kit/temp-dir.ts'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { freePort } from '../../kit/free-port.test.kit.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import { createHttpClient, type HttpClient } from './http-client.ts'
 

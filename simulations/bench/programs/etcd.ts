@@ -1,9 +1,9 @@
 import { Etcd3 } from 'etcd3'
-import { ChildProgram } from '../../kit/child-program.ts'
-import { freePort } from '../../kit/free-port.ts'
-import { pollUntil } from '../../kit/poll-until.ts'
-import { needSystemProgram } from '../../kit/system-program.ts'
-import { tempDir } from '../../kit/temp-dir.ts'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { freePort } from '../../kit/free-port.test.kit.ts'
+import { pollUntil } from '../../kit/poll-until.test.kit.ts'
+import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 
 /**

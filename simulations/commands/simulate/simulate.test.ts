@@ -1,6 +1,6 @@
 import test from 'ava'
-import { tempDir } from '../../kit/temp-dir.ts'
-import { testInFull } from '../../kit/test-in-full.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
+import { testInFull } from '../../kit/test-in-full.test.kit.ts'
 import { summaryOf } from '../../run/run-summary.ts'
 import { simulate } from '../../run/simulate.ts'
 import { optionsOfSeed, readOption } from '../../run/simulation-options.ts'

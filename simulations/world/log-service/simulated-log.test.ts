@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { journalConformance } from '../../../runtime/journal/conformance.ts'
+import { journalConformance } from '../../../runtime/journal/conformance.test.kit.ts'
 import {
   appendNaming,
   checkpointNaming,
   dropHistory,
   historyConformance,
-} from '../../../runtime/journal/history-conformance.ts'
+} from '../../../runtime/journal/history-conformance.test.kit.ts'
 import type { JournalRecord } from '../../../runtime/journal/journal.ts'
 import { LIVE_RECORDS_MIN } from '../../../runtime/journal/retention.ts'
 import {

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { silentLogger } from '../logger.ts'
 import { AuditFile, BUFFERED_LENGTH_MAX } from './audit-file.ts'
 import { nodeClock } from './node-clock.ts'

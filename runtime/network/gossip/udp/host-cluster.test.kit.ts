@@ -1,5 +1,5 @@
-import { pollUntil } from '../../../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../../../simulations/kit/teardown-context.ts'
+import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import test from 'ava'
-import { testWithout } from '../../../../simulations/kit/test-with.ts'
+import { testWithout } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { nodeSockets } from './node-sockets.ts'
 
 const hasIPv6 = Object.values(networkInterfaces()).some(all => all?.some(({ family }) => family === 'IPv6'))

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { pollUntil } from '../../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import type { MemberEvent } from '../core/step.ts'
 import { PlainHost } from './plain-host.test.kit.ts'
 import { PRESETS } from '../core/config.ts'

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url'
 import test from 'ava'
-import { ChildProgram } from '../../../../simulations/kit/child-program.ts'
-import { pollUntil } from '../../../../simulations/kit/poll-until.ts'
-import type { TeardownContext } from '../../../../simulations/kit/teardown-context.ts'
+import { ChildProgram } from '../../../../simulations/kit/child-program.test.kit.ts'
+import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
+import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 
 const PROGRAM = fileURLToPath(new URL('member-process.test.kit.js', import.meta.url))
 const MEMBERS = 4

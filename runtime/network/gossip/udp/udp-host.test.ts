@@ -1,5 +1,5 @@
 import test from 'ava'
-import { pollUntil } from '../../../../simulations/kit/poll-until.ts'
+import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { startCluster, startHost, toldOf, type Watched } from './host-cluster.test.kit.ts'
 

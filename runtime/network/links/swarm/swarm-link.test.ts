@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import test from 'ava'
 import { silentLogger } from '../../../lib/ports/logger.ts'
-import { testLinkConformance } from '../conformance.ts'
+import { testLinkConformance } from '../conformance.test.kit.ts'
 import { startLoopbackDht } from './loopback-dht.test.kit.ts'
 import { createSwarmTransport } from './swarm-link.ts'
 

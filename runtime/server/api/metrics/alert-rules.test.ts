@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
-import { testWith } from '../../../../simulations/kit/test-with.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
+import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 
 const testWithPromtool = await testWith('promtool')
 

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import test from 'ava'
-import { testWith } from '../../../../simulations/kit/test-with.ts'
+import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { createMetrics } from './create-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from './metric-table.ts'
 

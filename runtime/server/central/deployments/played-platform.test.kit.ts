@@ -7,7 +7,7 @@ import {
   type EngineName,
   type ResourceChange,
 } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { TeardownContext } from '../../../../simulations/kit/teardown-context.ts'
+import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { FIRST, TestEngine } from '../../../core/leader/engine.test.kit.ts'
 import { groupNamed } from '../../../core/leader/lookups.ts'

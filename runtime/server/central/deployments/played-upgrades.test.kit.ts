@@ -1,4 +1,4 @@
-import type { TeardownContext } from '../../../../simulations/kit/teardown-context.ts'
+import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 import type { UpgradeAction, UpgradeWish } from '../../../core/contract/upgrade-views.ts'
 import { FIRST, type TestEngine } from '../../../core/leader/engine.test.kit.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'

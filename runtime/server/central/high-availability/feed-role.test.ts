@@ -1,5 +1,5 @@
 import test from 'ava'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import type { Anomaly } from '../../../monitoring/health/anomalies/anomaly.ts'
 import { HealthFleet } from '../../../monitoring/health/health-fleet.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'

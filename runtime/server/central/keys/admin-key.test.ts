@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { governed, startTestCentral } from '../../../core/governance/central.test.kit.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 

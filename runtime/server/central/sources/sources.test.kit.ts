@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import type { SyncView } from '../../../core/contract/source-views.ts'
 import { noFaults } from '../../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'

@@ -1,7 +1,7 @@
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { tempDir } from '../../../../simulations/kit/temp-dir.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { BEHIND_GRACE_MS, sourcesBehind } from './sources-behind.ts'
 import { centralAt, manifest, team, told, writeFiles } from './sources.test.kit.ts'
 

@@ -1,14 +1,14 @@
 // A Kubernetes cluster of one node on which pods really run. For tests only: the kubelet and etcd need no credentials.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ChildProgram } from './child-program.ts'
-import { busyboxImage } from './container-images.ts'
-import { type Flags, flagsOf, missingForKubernetes, startApiServer } from './kubernetes-api.ts'
-import { isolateNode, NODE_NETWORK } from './node-namespaces.ts'
-import { pollUntil } from './poll-until.ts'
-import { findProgram } from './system-program.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { busyboxImage } from './container-images.test.kit.ts'
+import { type Flags, flagsOf, missingForKubernetes, startApiServer } from './kubernetes-api.test.kit.ts'
+import { isolateNode, NODE_NETWORK } from './node-namespaces.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import { findProgram } from './system-program.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 const PROGRAMS = 'kubelet kube-scheduler kube-proxy coredns containerd ctr runc iptables ip nsenter'.split(
   ' ',

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ChildProgram } from './child-program.ts'
-import { freePort } from './free-port.ts'
-import { pollUntil } from './poll-until.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { freePort } from './free-port.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 /** One server of a log service, whose process can be killed and started again on the same files. */
 export class NatsServer {

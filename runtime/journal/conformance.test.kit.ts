@@ -10,7 +10,11 @@ import {
   RECORD_BYTES_MAX,
   RECORD_ID_CHARS_MAX,
 } from './journal.ts'
-import { besideTheChainConformance, lifeConformance, readConformance } from './conformance-reading.ts'
+import {
+  besideTheChainConformance,
+  lifeConformance,
+  readConformance,
+} from './conformance-reading.test.kit.ts'
 import type { MakeJournal } from './journal-harness.test.kit.ts'
 import { GENESIS_HASH, recordHash } from './record-hash.ts'
 import { throwsCode } from './throws-code.test.kit.ts'

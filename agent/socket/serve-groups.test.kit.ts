@@ -2,12 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
-import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
-import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
-import { type SocketServer, type SocketServerOptions, startSocketServer } from '../socket-server.ts'
-import { MemoryGroups } from './memory-groups.ts'
+import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
+import { silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
+import { type SocketServer, type SocketServerOptions, startSocketServer } from './socket-server.ts'
+import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 export interface ServedGroups {
   readonly path: string

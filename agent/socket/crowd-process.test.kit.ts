@@ -1,5 +1,5 @@
 import { connect } from 'node:net'
-import { RawClient } from './raw-client.ts'
+import { RawClient } from './raw-client.test.kit.ts'
 
 /**
  * A crowd in a process of its own: opens as many connections as its second argument says to the socket of its first.

@@ -1,9 +1,9 @@
-import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
-import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
-import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
-import { startSocketServer } from '../socket-server.ts'
-import { MemoryGroups } from './memory-groups.ts'
+import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
+import { silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
+import { startSocketServer } from './socket-server.ts'
+import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 /**
  * A process of its own that serves one group `g` with as many keys as its second argument says at the socket of its

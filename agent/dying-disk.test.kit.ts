@@ -1,5 +1,5 @@
-import type { Disk } from '../../runtime/lib/ports/disk.ts'
-import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
+import type { Disk } from '../runtime/lib/ports/disk.ts'
+import { nodeDisk } from '../runtime/lib/ports/node/node-disk.ts'
 
 /** How the last write before a machine dies ends. */
 export type Death = 'before' | 'torn' | 'after'

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { TeardownContext } from './teardown-context.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /**
  * An empty directory of this test alone. Its path is short: Unix socket paths hold hardly more than 100

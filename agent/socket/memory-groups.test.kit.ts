@@ -1,8 +1,8 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type {
   Acknowledgement,
   GroupEvent,
@@ -11,7 +11,7 @@ import type {
   ProgramStatus,
   Registration,
   ServedState,
-} from '../../groups/group-service.ts'
+} from '../groups/group-service.ts'
 
 interface HeldGeneration {
   readonly state: ServedState

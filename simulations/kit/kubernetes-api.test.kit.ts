@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { ChildProgram } from './child-program.ts'
-import { freePort } from './free-port.ts'
-import { pollUntil } from './poll-until.ts'
-import { findProgram } from './system-program.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { freePort } from './free-port.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import { findProgram } from './system-program.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm']
 const START_TIMEOUT_MS = 150_000

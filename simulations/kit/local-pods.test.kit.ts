@@ -3,11 +3,11 @@ import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { ChildProgram } from './child-program.ts'
-import { freePort } from './free-port.ts'
-import { KONOR_MAIN, spawnKonor } from './spawn-konor.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { freePort } from './free-port.test.kit.ts'
+import { KONOR_MAIN, spawnKonor } from './spawn-konor.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: number | string }

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
-import { type ChildOptions, ChildProgram } from './child-program.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { journalVariables } from './test-journal.ts'
+import { type ChildOptions, ChildProgram } from './child-program.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { journalVariables } from './test-journal.test.kit.ts'
 
 /** The built `konor`, beside the built file that this is. */
 export const KONOR_MAIN = fileURLToPath(new URL('../../runtime/cli/main.js', import.meta.url))

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { needSystemProgram, type SystemProgramName } from './system-program.ts'
+import { needSystemProgram, type SystemProgramName } from './system-program.test.kit.ts'
 
 export type TestBody = (t: ExecutionContext, path: string) => void | Promise<void>
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
-import type { TeardownContext } from './teardown-context.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /** Runs a line in a shell, as on a machine where `konor` is installed. */
 export function paste(t: TeardownContext, line: string): void {

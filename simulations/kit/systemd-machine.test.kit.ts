@@ -2,12 +2,12 @@
 // no route to the host's network.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ChildProgram } from './child-program.ts'
-import { isolateNode } from './node-namespaces.ts'
-import { pollUntil } from './poll-until.ts'
-import { findProgram } from './system-program.ts'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { isolateNode } from './node-namespaces.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import { findProgram } from './system-program.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 const DEBIAN_RELEASE = 'bookworm'
 const BOOT_TIMEOUT_MS = 180_000

@@ -1,8 +1,8 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable, Writable } from 'node:stream'
-import { holds, type Holding, pollUntil, type PollOptions } from './poll-until.ts'
-import type { TeardownContext } from './teardown-context.ts'
+import { holds, type Holding, pollUntil, type PollOptions } from './poll-until.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /** What is kept of a program's output; a program that says more has its oldest words dropped. */
 const CHILD_OUTPUT_CHARACTERS_MAX = 1024 * 1024

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ChildProgram } from './child-program.ts'
-import { pollUntil } from './poll-until.ts'
-import type { TeardownContext } from './teardown-context.ts'
+import { ChildProgram } from './child-program.test.kit.ts'
+import { pollUntil } from './poll-until.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../../simulations/kit/node-namespaces.sh', import.meta.url))
 const NAMESPACES = ['--net', '--mount', '--uts', '--ipc', '--cgroup', '--pid']

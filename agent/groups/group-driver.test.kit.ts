@@ -1,13 +1,13 @@
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Candidate, Desire } from '../../../actors/vocabulary/desire.ts'
-import type { GroupReport } from '../../../actors/vocabulary/report.ts'
-import type { Generation } from '../../../actors/vocabulary/revision.ts'
-import { stepGroup } from '../group-core.ts'
-import type { GroupAction, GroupInput } from '../group-input.ts'
-import { type CommittedProof, type GroupRecord, emptyRecord } from '../../store/group-record.ts'
-import type { Acknowledgement, GroupEvent, Registration, ServedState } from '../group-service.ts'
-import { type GroupState, newGroupState } from '../group-state.ts'
-import { reportOfGroup, servedState } from '../group-views.ts'
+import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Candidate, Desire } from '../../actors/vocabulary/desire.ts'
+import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { Generation } from '../../actors/vocabulary/revision.ts'
+import { stepGroup } from './group-core.ts'
+import type { GroupAction, GroupInput } from './group-input.ts'
+import { type CommittedProof, type GroupRecord, emptyRecord } from '../store/group-record.ts'
+import type { Acknowledgement, GroupEvent, Registration, ServedState } from './group-service.ts'
+import { type GroupState, newGroupState } from './group-state.ts'
+import { reportOfGroup, servedState } from './group-views.ts'
 
 export const APPLY_TIMEOUT_MS = 10_000
 export const PREPARE_TIMEOUT_MS = 5_000

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose'
-import type { TeardownContext } from './teardown-context.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /** What a token says besides its issuer, audience and times. */
 export type TestClaims = Readonly<Record<string, unknown>>

@@ -3,9 +3,9 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
-import type { TeardownContext } from './teardown-context.ts'
-import { tempDir } from './temp-dir.ts'
-import { testWithout } from './test-with.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
+import { testWithout } from './test-with.test.kit.ts'
 
 const run = promisify(execFile)
 const SMALL_DISK_BYTES = 24 * 1024 * 1024

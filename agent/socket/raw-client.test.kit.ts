@@ -1,8 +1,8 @@
 import { type Socket, connect } from 'node:net'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { FrameReader, frameOf } from '../frame.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { FrameReader, frameOf } from './frame.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 

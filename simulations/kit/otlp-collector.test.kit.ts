@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import type { TeardownContext } from './teardown-context.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 export interface CollectedSpan {
   readonly traceId: string
