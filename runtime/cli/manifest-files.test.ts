@@ -3,9 +3,9 @@ import { dirname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { KINDS } from '../core/kinds/kinds.ts'
 import { parseManifests } from '../core/manifest/parse-manifests.ts'
 import { readManifests } from './manifest-files.ts'
+import { KINDS } from '../kinds.ts'
 
 const SET =
   'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /a }\nspec: { entries: { a: 1 } }\n'

@@ -51,7 +51,7 @@ async function withOffers(
   read: readonly ManifestSource[],
   named: readonly string[],
 ): Promise<readonly ManifestSource[]> {
-  const { isWithin, withModules } = await import('../sources/offer-modules.ts')
+  const { isWithin, withModules } = await import('../platform/sources/disk/offer-modules.ts')
   const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
   const folders = packed.flatMap(one => one.folders)
   // `-f catalog/` finds the YAML and JSON files of the modules below it, too.

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { OFFER_BYTES_MAX } from '../core/kinds/offer/offer.ts'
+import { OFFER_BYTES_MAX } from '../platform/offers/kind.ts'
 import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import { manifestBody } from './manifest-files.ts'
 

@@ -1,6 +1,5 @@
 import type { Command } from 'commander'
 import type { Kind } from '../core/kinds/kind.ts'
-import { KINDS } from '../core/kinds/kinds.ts'
 import { createRootCommand } from './root-command.ts'
 import type { ProgramParts, Simulator } from './verb.ts'
 import { thingsOf } from './resources/things.ts'
@@ -46,6 +45,8 @@ import { declareWait } from './commands/wait.ts'
 import { declareWatch } from './commands/watch.ts'
 import { declareWhoAmI } from './commands/whoami.ts'
 import { declareState } from './commands/state.ts'
+import { KINDS } from '../kinds.ts'
+import { declareKindActions } from './commands/kind-actions.ts'
 
 export type { Command }
 
@@ -101,5 +102,6 @@ export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KIN
       program.commandsGroup(heading)
       for (const declare of verbs) declare(program, parts)
     }
+    declareKindActions(program, kinds)
   })
 }

@@ -16,6 +16,7 @@ import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { createWorkerRehearser } from '../commands/rehearse/worker-rehearser.ts'
 import { FleetNodes, type NodeHabits, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 export { REFUSAL } from './fleet-nodes.ts'
 
@@ -101,11 +102,18 @@ async function startCentral(t: TeardownContext) {
   const world = { version: '1.0.0', clock, random, logger: silentLogger }
   const links = { transport: createTcpTransport(), link: '127.0.0.1:0', accusesAfterMs: DAY_MS }
   const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
-  const { control, leader } = await composeCentral({ ...world, ...links, ...own }, closers)
+  const { control, leader } = await composeCentral(
+    { registry: REGISTRY, ...world, ...links, ...own },
+    closers,
+  )
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
   const parts = { control, sessions, metrics: createMetrics(world.version), tls: undefined, state: leader }
   const rehearser = createWorkerRehearser(1)
-  const { url } = await openRest({ ...world, http: '127.0.0.1:0', rehearser }, parts, closers)
+  const { url } = await openRest(
+    { registry: REGISTRY, ...world, http: '127.0.0.1:0', rehearser },
+    parts,
+    closers,
+  )
   return { url, apiKey, leader, control }
 }
 

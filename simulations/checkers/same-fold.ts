@@ -1,13 +1,11 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { Broken, checkRecord, memoryOf } from '../../runtime/core/leader/check-record.ts'
-import { routes } from '../../runtime/core/leader/commands/routes.ts'
-import { sharedMachines } from '../../runtime/core/leader/charts.ts'
-import { Kernel } from '../../runtime/core/kernel/kernel.ts'
 import { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../../runtime/core/kernel/record-codec.ts'
 import { encodeState } from '../../runtime/core/kernel/state-codec.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Evidence, Violation } from './evidence.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 /** What a central had folded at one moment. */
 export interface StateSeen {
@@ -35,7 +33,7 @@ export function statesOf({ central: { all, store } }: Cluster): StateSeen[] {
  * and 9).
  */
 export function sameFold({ records, states, foldsFrom }: Evidence): Violation[] {
-  const kernel = new Kernel(sharedMachines(), routes)
+  const kernel = REGISTRY.createKernel()
   if (foldsFrom !== undefined) kernel.restore(foldsFrom.state)
   const memory = memoryOf(kernel.state)
   const violations: Violation[] = []

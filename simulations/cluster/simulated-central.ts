@@ -19,6 +19,7 @@ import type { CentralLog } from './central-log.ts'
 import type { GossipLog } from './gossip-log.ts'
 import { observableWebhook, type SimulatedReceiver, webhooksOf } from './simulated-receiver.ts'
 import { centralGossip } from './gossip-ports.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 /** Where agents find central, whatever happens to it. */
 export const LINK_PORT = 7601
@@ -228,6 +229,7 @@ export class SimulatedCentral {
     const { clock, random, logger } = program
     const { keys, gossip, checkpointRecords, advertise } = this.#ways
     return {
+      registry: REGISTRY,
       keys,
       apiKey: API_KEY,
       transport: createSimulatedTransport(this.#network, program),

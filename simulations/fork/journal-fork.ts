@@ -6,6 +6,7 @@ import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { ForkedDisk, ForkedJournal } from '../../runtime/core/replay/forked-journal.ts'
 import { stateAt } from '../../runtime/core/replay/open-replay.ts'
 import type { JournalStore } from '../world/simulated-journal.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 /** Records of a journal that a simulation can go on from: all of them are held in memory, and judged in each run. */
 export const FORK_RECORDS_MAX = 100_000
@@ -36,7 +37,7 @@ export async function readFork(base: Journal, seq: number): Promise<JournalFork>
   const forked = new ForkedJournal(await ForkedDisk.at(base, seq))
   const records: JournalRecord[] = []
   for await (const record of forked.read(1)) records.push(record)
-  const { state } = await stateAt(base, seq)
+  const { state } = await stateAt(REGISTRY, base, seq)
   return {
     seq,
     records,

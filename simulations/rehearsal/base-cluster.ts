@@ -25,6 +25,7 @@ import {
   type RehearsalChange,
   type RehearsalTopology,
 } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 export const CLUSTER_ID = 'rehearsal'
 /** The sequence of the report with which every node begins. */
@@ -51,10 +52,11 @@ export interface BaseCluster {
  */
 export async function buildBaseCluster(topology: RehearsalTopology): Promise<BaseCluster> {
   const journal = new MemoryJournal()
-  const { kernel } = await openKernel(journal)
+  const { kernel } = await openKernel(REGISTRY, journal)
   const random = new SeededRandom('rehearsal base')
   let deposed: unknown
   const leader = createLeader({
+    registry: REGISTRY,
     seals: new Seals(derivedRing(new Uint8Array(32))),
     kernel,
     journal,

@@ -24,13 +24,12 @@ import { Kernel } from '../../runtime/core/kernel/kernel.ts'
 import type { AppendRequest, Journal, JournalHead } from '../../runtime/journal/journal.ts'
 import { createKeyPair } from '../../runtime/network/links/secret-stream.ts'
 import type { Program } from '../world/program.ts'
-import { routes } from '../../runtime/core/leader/commands/routes.ts'
-import { sharedMachines } from '../../runtime/core/leader/charts.ts'
 import { type ForkedDisk, ForkedJournal } from '../../runtime/core/replay/forked-journal.ts'
 import { type BaseCluster, CLUSTER_ID, FIRST_REPORT_SEQ, helloOf } from './base-cluster.ts'
 import { ModelledGossip } from './modelled-gossip.ts'
 import { ModelledLink } from './modelled-link.ts'
 import type { ModelledNode } from './modelled-node.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
 
 /** A message on its way between central and a node. */
 const LATENCY_MS = 0.5
@@ -97,6 +96,7 @@ export class ModelledCentral {
     const { timeline, epoch } = kernel.position
     const boundMs = isFirst ? 0 : detectionBoundMs(kernel.state, gossip)
     const leader = createLeader({
+      registry: REGISTRY,
       seals: new Seals(derivedRing(new Uint8Array(32))),
       kernel,
       journal,
@@ -253,7 +253,7 @@ const APPEND_MEAN_MS = 1
 
 /** A kernel that stands where the base stands, and then where the fork's own records lead. */
 export async function kernelOf({ state }: BaseCluster, disk: ForkedDisk): Promise<Kernel> {
-  const kernel = new Kernel(sharedMachines(), routes)
+  const kernel = REGISTRY.createKernel()
   for (const record of state.actors()) kernel.state.set(record)
   for (const effect of state.effects().values()) kernel.state.setEffect(effect)
   for (const [kind, addresses] of Object.entries(state.allEnded())) kernel.state.setEnded(kind, addresses)

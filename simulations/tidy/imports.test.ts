@@ -26,7 +26,7 @@ export { d } from './d.ts'`),
       'builtin node:fs/promises',
       'file runtime/journal/journal.ts',
       'file runtime/journal/sqlite/side-effect.ts',
-      'file runtime/lib/ports/clock.ts',
+      'file runtime/ports/clock.ts',
       'file runtime/journal/sqlite/d.ts',
     ],
   )

@@ -90,11 +90,11 @@ test('each layer refuses what lies above it', t => {
     ['actors/job/a.ts', '../../runtime/lib/ports/clock.ts'],
     ['actors/job/a.ts', 'xstate'],
     ['policies/strong/a.ts', '../../runtime/core/kernel/fold.ts'],
-    ['runtime/lib/ports/a.ts', '../kernel/fold.ts'],
-    ['runtime/core/leader/a.ts', '../../agent/store/store.ts'],
-    ['runtime/core/leader/a.ts', '../../simulations/kit/poll-until.test.kit.ts'],
+    ['runtime/lib/ports/a.ts', '../../core/kernel/fold.ts'],
+    ['runtime/core/leader/a.ts', '../../../agent/store/store.ts'],
+    ['runtime/core/leader/a.ts', '../../../simulations/kit/poll-until.test.kit.ts'],
     ['runtime/core/leader/a.ts', './dispatcher.test.ts'],
-    ['runtime/core/leader/a.ts', '../journal/conformance.test.kit.ts'],
+    ['runtime/core/leader/a.ts', '../../journal/conformance.test.kit.ts'],
     ['runtime/core/leader/a.ts', 'fastify'],
     ['runtime/core/manifest/a.ts', 'fast-check'],
     ['agent/store/a.ts', '../../runtime/server/central/central.ts'],
@@ -102,6 +102,12 @@ test('each layer refuses what lies above it', t => {
     ['agent/sdk/a.ts', '../store/store.ts'],
     ['agent/sdk/a.ts', 'pino'],
     ['docs/examples/a.ts', '../../runtime/core/leader/engine.ts'],
+    ['runtime/journal/a.ts', '../core/kernel/fold.ts'],
+    ['runtime/core/leader/a.ts', '../../server/central/module.ts'],
+    ['runtime/core/leader/a.ts', '../../platform/kinds.ts'],
+    ['runtime/server/central/a.ts', '../../platform/module.ts'],
+    ['runtime/server/central/a.ts', '../../modules.ts'],
+    ['runtime/new-module/a.ts', '../platform/module.ts'],
     ['elsewhere/a.ts', './b.ts'],
   ]
   for (const [path, specifier] of refused) t.is(objections(path, specifier).length, 1, `${path} ${specifier}`)
@@ -112,13 +118,15 @@ test('each layer may use what lies below it', t => {
     ['actors/job/a.ts', '../vocabulary/address.ts'],
     ['actors/job/a.ts', './machine.ts'],
     ['policies/strong/a.ts', '../vocabulary/guards.ts'],
-    ['runtime/core/leader/a.ts', '../../actors/job/machine.ts'],
+    ['runtime/core/leader/a.ts', '../../../actors/job/machine.ts'],
     ['runtime/core/leader/a.ts', 'node:crypto'],
     ['runtime/server/api/a.ts', 'fastify'],
     ['runtime/cli/a.ts', '../../agent/agent.ts'],
     ['agent/store/a.ts', '../../runtime/network/links/link.ts'],
     ['agent/sdk/a.ts', '../socket/frame.ts'],
-    ['runtime/core/leader/a.test.ts', '../../simulations/kit/poll-until.test.kit.ts'],
+    ['runtime/core/leader/a.test.ts', '../../../simulations/kit/poll-until.test.kit.ts'],
+    ['runtime/new-module/a.ts', '../server/central/module.ts'],
+    ['runtime/modules.ts', './new-module/module.ts'],
     ['simulations/world/a.ts', '../../agent/agent.ts'],
   ]
   for (const [path, specifier] of allowed)
@@ -154,7 +162,7 @@ test('a load is found through other files, and types load nothing', t => {
     { path: 'agent/a.ts', text: `import { x } from '../runtime/network/links/b.ts'` },
     {
       path: 'runtime/network/links/b.ts',
-      text: `import { x } from '../engine/c.ts'\nimport type { Y } from '../kernel/d.ts'`,
+      text: `import { x } from '../../core/leader/c.ts'\nimport type { Y } from '../../core/kernel/d.ts'`,
     },
   ].map(asSource)
   t.deepEqual(findLoads(chain, 'agent', ['runtime/core/leader', 'runtime/core/kernel']), [
@@ -168,6 +176,6 @@ test('the command line, the inspector and the API know central by runtime/core/c
     'Get it through `Control`, or move the type to runtime/core/contract:',
     findEngineImports(files),
   )
-  const text = `import type { Leader } from '../../engine/leader.ts'`
+  const text = `import type { Leader } from '../../../core/leader/leader.ts'`
   t.is(findEngineImports([asSource({ path: 'runtime/server/api/routes/a.ts', text })]).length, 1)
 })

@@ -13,6 +13,26 @@ export interface Layer {
 /** Pure code: it runs in the fold and in the browser, and is tested without any host. */
 const PURE: readonly string[] = []
 
+/** The layers of `runtime/`, lowest first, each with the layers that it imports. */
+const RUNTIME_LAYERS: Readonly<Record<string, readonly string[]>> = {
+  lib: [],
+  journal: ['lib'],
+  network: ['lib'],
+  core: ['lib', 'journal', 'network'],
+  monitoring: ['lib', 'journal', 'network', 'core'],
+  server: ['lib', 'journal', 'network', 'core', 'monitoring'],
+  konta: ['lib', 'network', 'monitoring'],
+  inspector: ['lib', 'core'],
+  authoring: ['core'],
+}
+
+const MODULE_API = ['lib', 'journal', 'network', 'core', 'monitoring', 'server'].map(
+  name => `runtime/${name}`,
+)
+
+/** A folder of `runtime/` that has no layer of its own is a module. Only these two files and the CLI may import it. */
+const MODULE_LISTS = ['runtime/kinds.ts', 'runtime/modules.ts']
+
 export const LAYERS: readonly Layer[] = [
   {
     folder: 'actors/vocabulary',
@@ -54,10 +74,17 @@ export const LAYERS: readonly Layer[] = [
     packages: PURE,
     why: 'The client runs in user processes. It imports only the API types and no third-party package.',
   },
+  ...Object.entries(RUNTIME_LAYERS).map(([name, below]) => ({
+    folder: `runtime/${name}`,
+    mayImport: ['actors', 'policies', ...below.map(other => `runtime/${other}`)],
+    why: `It may import only lower layers: ${below.join(', ') || 'actors and policies'}. See runtime/README.md.`,
+  })),
+  ...MODULE_LISTS.map(folder => ({ folder, mayImport: ['runtime'], why: 'It only lists modules.' })),
   {
     folder: 'runtime',
-    mayImport: ['actors', 'policies'],
-    why: 'Central talks to agents over links and does not import their code.',
+    mayImport: ['actors', 'policies', ...MODULE_API],
+    separate: true,
+    why: 'A module may import the core and the server, but no other module.',
   },
   {
     folder: 'agent/sdk',

@@ -39,8 +39,8 @@ test('names are in kebab-case and say what is inside', t => {
   expectNone(t, 'Names (docs/CONTRIBUTING.md):', checkNames(files))
 })
 
-test('every actor says what it is', t => {
-  expectNone(t, 'Every actor needs a README:', checkReadmes(files, 'actors'))
+test('every actor and every folder of runtime has a README', t => {
+  expectNone(t, 'Add a README:', [...checkReadmes(files, 'actors'), ...checkReadmes(files, 'runtime')])
 })
 
 test('no file tells of the machine that it was written on', t => {

@@ -39,7 +39,9 @@ export function checkNames(files: readonly ProjectFile[]): string[] {
       if (!KEBAB_CASE.test(part) && !GIVEN_NAMES.has(part))
         problems.add(`${path}: ${part} is not in kebab-case`)
     }
-    const drawer = parts.find(part => DRAWERS.has(part.replace(/\.ts$/, '')))
+    // `runtime/lib` is a layer. The rule applies to the folders inside it.
+    const named = path.startsWith('runtime/lib/') ? parts.slice(2) : parts
+    const drawer = named.find(part => DRAWERS.has(part.replace(/\.ts$/, '')))
     if (drawer !== undefined) problems.add(`${path}: ${drawer} is too generic: name it after its contents`)
   }
   return [...problems]

@@ -20,7 +20,7 @@ const RETIRED: Readonly<Record<string, string>> = {
 
 /** Files that must quote old words: past decisions, stored sentences, and accepted aliases. */
 const EXEMPT =
-  /^docs\/adr\/|deprecated-names\.md$|stored-text\.ts$|^runtime\/prover\/play-scenarios\.ts$|^simulations\/tidy\/|\.test\./
+  /^docs\/adr\/|deprecated-names\.md$|stored-text\.ts$|^runtime\/core\/model-checker\/play-scenarios\.ts$|^simulations\/tidy\/|\.test\./
 
 /** Every retired word in a page or in a sentence of the product, as `FILE:LINE WORD: ADVICE`. */
 export function checkVocabulary(files: readonly ProjectFile[]): string[] {

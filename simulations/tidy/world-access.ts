@@ -73,7 +73,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/network/links/tcp-link.ts': 'TCP sockets',
   'runtime/lib/ports/node': 'Node.js implementations of the ports',
   'runtime/lib/module-files': 'reads the Terraform files of a module, for the packer and for runners',
-  'runtime/sources': 'reads manifests and their modules from disk',
+  'runtime/platform/sources/disk': 'reads manifests and their modules from disk',
   'simulations/commands': 'command-line programs',
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',
 }

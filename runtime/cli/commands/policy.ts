@@ -2,13 +2,13 @@ import type { Command } from 'commander'
 import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Options } from '../../core/drawing/chart-ways.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../core/contract/verdict-views.ts'
 import { ExitWith } from '../run-program.ts'
 import { readManifests } from '../manifest-files.ts'
 import { openSession, type Session } from '../session.ts'
 import { teach } from '../verb.ts'
+import { KINDS } from '../../kinds.ts'
 
 /** `konor policy`: what an author needs before a central hears of a policy. None of it asks a central. */
 export function declarePolicy(program: Command): void {

@@ -140,7 +140,8 @@ async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags)
   let folded = 0
   // A story's end must be there before its beginning is looked for.
   const standsAt = fromSeq === undefined || untilSeq > head.seq ? untilSeq : fromSeq - 1
-  const replay = await openReplay(journal, standsAt, {
+  const { REGISTRY } = await import('../../modules.ts')
+  const replay = await openReplay(REGISTRY, journal, standsAt, {
     fromStart: flags.fromStart === true,
     pace() {
       if (++folded % PROGRESS_EVERY_RECORDS === 0)

@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import type { Checks, DocumentKind, RuleSpec } from '../../core/manifest/document-kind.ts'
 import { readManifests } from '../manifest-files.ts'
 import { ExitWith } from '../run-program.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../verb.ts'
+import { KINDS } from '../../kinds.ts'
 
 interface Tried {
   readonly rule: string

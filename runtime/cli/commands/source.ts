@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
 import { shortCommit } from '../../core/kinds/plain-kind.ts'
-import { troubleOf } from '../../core/kinds/source/source.ts'
+import { troubleOf } from '../../platform/sources/kind.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../verb.ts'
 

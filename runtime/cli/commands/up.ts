@@ -64,8 +64,11 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       const identity = await identityProvider(settings, ports.clock, reloads)
       const traces = await openTraces(settings, ports, reloads)
       const auditLog = await openAuditLog(settings, ports)
+      const { REGISTRY, KINDS_URL } = await import('../../modules.ts')
       const all = {
         ...options,
+        registry: REGISTRY,
+        kindsUrl: KINDS_URL,
         auditLog,
         ...(identity === undefined ? {} : { identity }),
         ...(traces === undefined ? {} : { tracer: traces.tracer }),

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { OFFER_BYTES_MAX } from '../../core/kinds/offer/offer.ts'
+import { OFFER_BYTES_MAX } from '../../platform/offers/kind.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { OUTPUT_KEY } from '../../core/manifest/output-references.ts'
 import { isTooDeep } from '../../core/manifest/read-json.ts'

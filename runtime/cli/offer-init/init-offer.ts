@@ -3,13 +3,13 @@ import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import { isName, NAME_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
-import { OFFER_FILES_MAX } from '../../core/kinds/offer/offer.ts'
+import { OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { yamlText } from '../../lib/ports/yaml-text.ts'
 import { oneLine } from '../../monitoring/notifications/chat-body.ts'
 import { type DerivedForm, invalidFile } from './derived-form.ts'
 import { shrunk } from './form-size.ts'
+import { KINDS } from '../../kinds.ts'
 
 /** Terraform ignores hidden files. */
 const TERRAFORM_FILE = /^[^.].*\.(tf|tofu)(\.json)?$/

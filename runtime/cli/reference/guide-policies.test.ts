@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { proveDocuments } from '../../core/model-checker/prove-documents.ts'
+import { KINDS } from '../../kinds.ts'
 
 const GUIDE = ['policies.md', 'custom-policies.md']
   .map(page => readFileSync(new URL(`../../../../docs/guides/develop/${page}`, import.meta.url), 'utf8'))

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { REFERENCE_FOLDER } from './render-reference.ts'
+import { KINDS } from '../../kinds.ts'
 
 const PAGE = readFileSync(new URL('manifests.md', REFERENCE_FOLDER), 'utf8')
 /** Still accepted, but documented only under their replacements. */

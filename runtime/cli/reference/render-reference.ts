@@ -1,7 +1,6 @@
 import type { Command } from 'commander'
 import { ERROR_CODES, errorPage, errorPageName, EXIT_MEANINGS } from '../../core/contract/problem.ts'
 import { generateOpenApi } from '../../server/api/generate-openapi.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { manifestSchema } from '../../core/manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
@@ -12,11 +11,12 @@ import { errors } from '../../../actors/vocabulary/errors/index.ts'
 import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
 import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../server/api/metrics/metric-table.ts'
+import { KINDS } from '../../kinds.ts'
 
 /** Every generated file, by its path from `docs/reference`; `program` is the whole of `konor`. */
 export async function renderReference(program: Command): Promise<ReadonlyMap<string, string>> {
   const pages = ERROR_CODES.map(code => [`errors/${errorPageName(code)}.md`, errorPage(code)] as const)
-  const openApi = await generateOpenApi(releaseVersion())
+  const openApi = await generateOpenApi(releaseVersion(), KINDS)
   return new Map([
     ['cli.md', renderCliReference(program)],
     ['config.md', renderConfigReference()],

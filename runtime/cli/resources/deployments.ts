@@ -1,6 +1,6 @@
 import type { DeploymentView, EnginePlanView, OfferView } from '../../core/contract/deployment-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { deployment } from '../../core/kinds/deployment/deployment.ts'
+import { deployment } from '../../platform/deployments/kind.ts'
 import type { Client } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'

@@ -46,7 +46,7 @@ import type { UpgradeView } from './upgrade-views.ts'
 export type Keep = (name: string) => boolean
 
 /** What can be asked of any state: the present one, or one that was. */
-export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads {
+export interface StateReads extends ModuleReads {
   /** A job that `keep` leaves out is as if it were not there. */
   job(id: string, keep?: Reader['seesJob']): JobView
   jobs(
@@ -93,6 +93,9 @@ export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads
 }
 
 /** Offers, deployments, and what their engines said. */
+/** The reads that modules implement. */
+export interface ModuleReads extends DeploymentReads, UpgradeReads, PlatformReads {}
+
 export interface PlatformReads {
   /** With a path, the part of the graph around that deployment. One that is shown but not open shows no order. */
   dependencies(

@@ -79,6 +79,9 @@ export interface UpgradeWrites {
 }
 
 /** Changes that wait for approvals. */
+/** The writes that modules implement. */
+export interface ModuleWrites extends DeploymentWrites, UpgradeWrites {}
+
 export interface RequestWrites {
   createRequest(content: RequestContent & { readonly title?: string }, caller: Caller): Promise<RequestView>
   /** Takes back every approval. */
@@ -165,14 +168,9 @@ export interface AccessWrites {
 
 /** What only the leader answers: writes, which resolve when they are durable, and plans of the newest state. */
 export interface ControlWrites
-  extends
-    DeclarationWrites,
-    DeploymentWrites,
-    UpgradeWrites,
-    RolloutWrites,
-    RequestWrites,
-    SealWrites,
-    AccessWrites {
+  extends DeclarationWrites, ModuleWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
+  /** Submits the command behind a kind's action. See `KindAction`. */
+  runAction(command: string, name: string, caller: Caller): Promise<void>
   drainNode(name: string, caller: Caller): Promise<NodeView>
   undrainNode(name: string, caller: Caller): Promise<NodeView>
   /** Rollouts stop waiting for an absent process on this node, until the process runs there again. */

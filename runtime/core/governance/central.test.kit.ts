@@ -7,6 +7,7 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
+import { REGISTRY, KINDS_URL } from '../../modules.ts'
 
 export interface Answer {
   readonly status: number
@@ -24,6 +25,8 @@ export type Ask = (
 /** A central on ports of the system's choice, which ends with the test. */
 export async function startTestCentral(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
   const running = await startCentral({
+    registry: REGISTRY,
+    kindsUrl: KINDS_URL,
     dataDir: join(tempDir(t), 'data'),
     http: '127.0.0.1:0',
     link: '127.0.0.1:0',

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../kinds/offer/offer.ts'
+import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
 import { governed, manifests } from './central.test.kit.ts'
 

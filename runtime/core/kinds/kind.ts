@@ -22,6 +22,7 @@ export interface Kind<View = unknown> extends DocumentKind {
   readonly routes?: KindRoutes<View>
   /** Where its `spec` names other things. */
   readonly references?: readonly ReferenceRule[]
+  readonly actions?: readonly KindAction[]
   nameOf(view: View): string
   readonly columns: readonly Column<View>[]
   /** What a description shows besides the columns. */
@@ -35,7 +36,24 @@ export interface KindRoutes<View> {
   readonly summaries: { readonly list: string; readonly one: string; readonly remove: string }
 }
 
+/**
+ * An operation on one resource. It becomes `POST /api/v1/PLURAL/{name}/ACTION` and `konor SINGULAR ACTION NAME`. Both
+ * return the resource. The kind must have `routes` and be named by a name, not by a path.
+ */
+export interface KindAction {
+  readonly name: string
+  readonly summary: string
+  /** The module's command that central submits, with an `ActionBody`. */
+  readonly command: string
+}
+
+export interface ActionBody {
+  readonly name: string
+}
+
 /** Checks a kind against its view and hides that: kinds stand side by side, each given its own views only. */
 export function defineKind<View>(kind: Kind<View>): Kind {
+  if (kind.actions !== undefined && (kind.namedBy === 'path' || kind.routes === undefined))
+    throw new TypeError(`${kind.kind}: only a kind with a name and standard routes can have actions`)
   return kind as unknown as Kind
 }

@@ -11,8 +11,9 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { KINDS } from './kinds.ts'
 import { plainKind } from './plain-kind.ts'
+import { Registry } from '../leader/registry.ts'
+import { REGISTRY } from '../../modules.ts'
 
 // Two kinds that the product does not have. This file is all that there is of them.
 
@@ -33,7 +34,7 @@ const berth = plainKind<{ readonly crew: string }>({
   references: [{ at: 'crew', kind: 'crew', needs: 'viewer' }],
 })
 
-const kinds = [...KINDS, crew, berth]
+const registry = new Registry([...REGISTRY.modules, { kinds: [crew, berth] }])
 
 const MANIFEST = `apiVersion: konorkestra/v1
 kind: Berth
@@ -53,7 +54,7 @@ async function central(t: ExecutionContext, dataDir: string) {
     link: '127.0.0.1:0',
     gossip: '127.0.0.1:0',
     version: '0.0.0-test',
-    kinds,
+    registry,
     clock: nodeClock,
     random: nodeRandom,
     logger: silentLogger,
@@ -80,7 +81,7 @@ async function spoken(args: readonly string[], connection: readonly string[]): P
     return true
   }
   try {
-    await createKonor(kinds).parseAsync(['node', 'konor', ...connection, ...args])
+    await createKonor(registry.kinds).parseAsync(['node', 'konor', ...connection, ...args])
   } finally {
     process.stdout.write = write
   }

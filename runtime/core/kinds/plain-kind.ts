@@ -9,7 +9,7 @@ import type { PlainDocument } from '../manifest/manifest-document.ts'
 import type { Problem } from '../manifest/problems.ts'
 import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
-import { defineKind, type Kind } from './kind.ts'
+import { defineKind, type Kind, type KindAction } from './kind.ts'
 import { dataOf } from './part.ts'
 
 /** What a kind without behaviour has to say of itself; `Spec` is the type of what its schema describes. */
@@ -36,6 +36,7 @@ export interface PlainKind<Spec> {
   readonly references?: readonly ReferenceRule[]
   /** Its documents take `metadata.namespace`. */
   readonly isOwnable?: true
+  readonly actions?: readonly KindAction[]
 }
 
 /** The field `namespace` in the view of a document that has an owner. */
@@ -122,6 +123,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     },
     references,
     isOwnable,
+    ...(shape.actions && { actions: shape.actions }),
     nameOf,
     columns: [
       { title: namedBy.toUpperCase(), cell: nameOf },

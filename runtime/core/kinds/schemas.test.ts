@@ -2,7 +2,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import test from 'ava'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { documentSchema } from '../manifest/schemas.ts'
-import { KINDS } from './kinds.ts'
+import { KINDS } from '../../kinds.ts'
 
 // The reader of manifests compiles these schemas and takes for granted that they are some.
 test('what each kind and each built-in policy takes is described by a schema', t => {

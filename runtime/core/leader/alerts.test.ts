@@ -5,8 +5,6 @@ import type { Delivery } from '../../../actors/alert/chart.ts'
 import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { contextOf, valueOf } from '../kernel/actor-record.ts'
-import { createChartRegistry } from '../kernel/machine.ts'
-import { Kernel } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
@@ -14,19 +12,19 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { charts } from './charts.ts'
 import { createLeader } from './create-leader.ts'
 import { openKernel } from './open-kernel.ts'
 import { DELIVERIES_WAITING_MAX } from './commands/alerts.ts'
-import { routes } from './commands/routes.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const SUBJECT = 'node/n1'
 const ADDRESS = alertAddress('flapping', SUBJECT)
 
 /** A leader with nobody to run its effects: what is owed stays to be looked at. */
 async function lead(journal = new MemoryJournal()) {
-  const { kernel } = await openKernel(journal)
+  const { kernel } = await openKernel(REGISTRY, journal)
   const leader = createLeader({
+    registry: REGISTRY,
     seals: new Seals(derivedRing(new Uint8Array(32))),
     kernel,
     journal,
@@ -143,7 +141,7 @@ test('nobody but the leader raises one; replay gives the same bytes, with what i
   })
   await engine.raise(['a'])
   await engine.clear(['a', 'b'])
-  const again = new Kernel(createChartRegistry(charts), routes)
+  const again = REGISTRY.createKernel()
   for await (const record of engine.journal.read(1)) again.replay(record)
   t.deepEqual(encodeState(again.state), encodeState(engine.kernel.state))
   t.is(again.state.effectCount(), 3)

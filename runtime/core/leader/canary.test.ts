@@ -58,7 +58,7 @@ for (const verdict of ['inconclusive', 'unknown']) {
     const { view } = story.engine.leader
     const job = view.get(jobAddress(story.engine.group('web').candidate?.job ?? ''))
     t.regex(
-      (job && jobView(view, job, 1).reason) ?? '',
+      (job && jobView(story.engine.leader, job).reason) ?? '',
       /run konor rollout promote web or konor rollout abort web/,
     )
     await story.engine.submit(ADMIN, 'control', { group: 'web', action: 'promote' })

@@ -4,7 +4,7 @@ import { builtInPolicies } from '../../../policies/built-in.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../../../policies/vocabulary/meanings.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 import { drawChart, tabulateChart } from '../drawing/draw-chart.ts'
-import { charts } from './charts.ts'
+import { REGISTRY } from '../../modules.ts'
 
 export const BEGIN =
   '<!-- generated from the charts: KONOR_ACCEPT=1 npx ava build/runtime/core/leader/chart-pages.test.js -->'
@@ -19,7 +19,7 @@ const FOLDERS: Readonly<Record<string, string>> = {
 
 /** Page → what stands between its marks: the drawing and the table of each chart that it is about. */
 export function chartPages(): ReadonlyMap<string, string> {
-  const actors = charts
+  const actors = REGISTRY.statecharts
     .filter(({ kind }) => kind !== 'policy-run')
     .map(chart => [`actors/${FOLDERS[chart.kind] ?? chart.kind}/README.md`, actorPage(chart)] as const)
   return new Map([...actors, ['docs/reference/policies.md', policyPage()]])

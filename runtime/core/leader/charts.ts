@@ -17,19 +17,19 @@ import { requestChart } from '../../../actors/request/chart.ts'
 import { receiptChart, timedReceiptChart } from '../../../actors/receipt/chart.ts'
 import { receiverChart } from '../../../actors/receiver/chart.ts'
 import { rolloutChart } from '../../../actors/rollout/chart.ts'
-import { stackChart } from '../../../actors/stack/chart.ts'
 import { subscriptionChart } from '../../../actors/subscription/chart.ts'
 import { tokenChart } from '../../../actors/token/chart.ts'
 import { turnChart } from '../../../actors/turn/chart.ts'
-import { upgradeChart } from '../../../actors/upgrade/chart.ts'
 import type { AnyChart } from '../../../actors/vocabulary/chart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { earlierPolicies } from '../../../policies/earlier-versions.ts'
 import { ownChartNamed, policyChartOf } from '../../../policies/kit/policy-chart.ts'
 import { type ChartRegistry, createChartRegistry } from '../kernel/machine.ts'
 
-/** Every chart of every version that a journal may hold actors of. */
-export const charts: readonly AnyChart[] = [
+const POLICY_STATECHARTS = [...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf)
+
+/** Every version of every core statechart. An old journal may contain actors of any version. */
+export const CORE_STATECHARTS: readonly AnyChart[] = [
   alertChart,
   callerChart,
   clusterChart,
@@ -50,22 +50,16 @@ export const charts: readonly AnyChart[] = [
   receiptChart,
   receiverChart,
   rolloutChart,
-  stackChart,
   subscriptionChart,
   tokenChart,
   turnChart,
-  upgradeChart,
-  ...[...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf),
+  ...POLICY_STATECHARTS,
 ]
 
 let compiled: ChartRegistry | undefined
 
-/**
- * The machines of every chart, compiled when they are first asked for, one set for a whole process. A machine is a pure
- * function and keeps nothing of the actors that it steps, so every kernel may have the same ones; compiling them costs
- * as much as folding a hundred records.
- */
-export function sharedMachines(): ChartRegistry {
-  compiled ??= createChartRegistry(charts, { chartNamed: ownChartNamed })
+/** The machines of the built-in and custom policies, for the model checker. They are compiled on first use. */
+export function policyMachines(): ChartRegistry {
+  compiled ??= createChartRegistry(POLICY_STATECHARTS, { chartNamed: ownChartNamed })
   return compiled
 }

@@ -11,6 +11,7 @@ import { DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
 import { Evaluations, Turns } from './evaluations.ts'
+import { Registry } from './registry.ts'
 
 /** Inputs that may wait to be folded: past it a sender is told to come back. */
 export const INPUTS_WAITING_MAX = 10_000
@@ -48,6 +49,10 @@ class EmbeddedLeader implements RunningLeader {
       onDue: due => this.#foldDue(due),
     })
     for (const record of options.kernel.state.actors()) this.#deadlines.note(record)
+  }
+
+  get registry(): Registry {
+    return this.#options.registry
   }
 
   get view() {

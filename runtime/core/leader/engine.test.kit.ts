@@ -18,7 +18,6 @@ import type { Journal } from '../../journal/journal.ts'
 import { contextOf, valueOf } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import type { Kernel } from '../kernel/kernel.ts'
-import { KINDS } from '../kinds/kinds.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
@@ -35,6 +34,9 @@ import { type JobRequest, plainJob, prepareApply } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 import type { CommandName } from './commands/commands.ts'
+import { KINDS } from '../../kinds.ts'
+import { REGISTRY } from '../../modules.ts'
+import type { PlatformCommand } from '../../platform/commands.ts'
 
 export const ADMIN: Caller = { principal: 'key/admin', scopes: ['admin'] }
 /** The first key of the cluster, which namespaces keep nothing from. */
@@ -66,6 +68,7 @@ export class TestEngine {
     this.#random = new SeededRandom(seed)
     const { timeline, epoch } = kernel.position
     this.leader = createLeader({
+      registry: REGISTRY,
       seals: new Seals(derivedRing(new Uint8Array(32))),
       kernel,
       journal,
@@ -106,7 +109,7 @@ export class TestEngine {
   }
 
   static async start(journal: Journal = new MemoryJournal(), seed = 'engine'): Promise<TestEngine> {
-    const { kernel } = await openKernel(journal)
+    const { kernel } = await openKernel(REGISTRY, journal)
     const engine = new TestEngine(new VirtualClock(), journal, kernel, `${seed}/${kernel.position.epoch}`)
     await engine.submit(SYSTEM, 'claim', {})
     // A journal that a central began has its cluster.
@@ -134,8 +137,8 @@ export class TestEngine {
     while (this.leader.waiting > 0 || this.leader.view.effects().size > 0)
   }
 
-  submit(caller: Caller, route: CommandName, body: object) {
-    return this.leader.submit(() => ({ input: inputOf(caller, route, body) }))
+  submit(caller: Caller, route: CommandName | PlatformCommand, body: object) {
+    return this.leader.submit(() => ({ input: inputOf<string>(caller, route, body) }))
   }
 
   /** Applies manifests; answers the job's id once it is accepted. */

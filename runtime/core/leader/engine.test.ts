@@ -6,6 +6,7 @@ import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
 import { prepareEntries } from './prepare-apply.ts'
+import { REGISTRY } from '../../modules.ts'
 
 test('eventual commits when a quorum of live nodes applied, and every replica folds to the same bytes', async t => {
   const engine = await TestEngine.start()
@@ -24,7 +25,7 @@ test('eventual commits when a quorum of live nodes applied, and every replica fo
   t.deepEqual(engine.job(job).outcomes, [{ group: 'web', revision: 2, outcome: 'committed', reason: null }])
   await engine.applied('web', 2, 'n3')
   await engine.stop()
-  const { kernel } = await openKernel(engine.journal)
+  const { kernel } = await openKernel(REGISTRY, engine.journal)
   t.deepEqual(encodeState(kernel.state), encodeState(engine.kernel.state))
 })
 

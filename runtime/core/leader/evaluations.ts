@@ -77,8 +77,7 @@ export class Evaluations {
     const made = this.#speculate(evaluate => prepare({ ...preparation, evaluate }))
     if (this.#missing.size === 0) return made
     const { input } = made
-    if (input.route === 'declare' && gate(preparation.view, input)?.code === 'KONOR_ENGINE_DENIED')
-      return made
+    if (input.route === 'declare' && gate(preparation, input)?.code === 'KONOR_ENGINE_DENIED') return made
     this.#owner ??= input.by
     this.#isAdmitted = true
     throw new EvaluationNeeded()

@@ -65,10 +65,13 @@ export class FoldAhead {
   readonly draft: Draft
   readonly load = new AppendLoad()
   readonly pending: PendingRecord[] = []
-  readonly #options: Pick<LeaderOptions, 'kernel' | 'clock' | 'random' | 'seals'>
+  readonly #options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>
   readonly #standing: Standing
 
-  constructor(options: Pick<LeaderOptions, 'kernel' | 'clock' | 'random' | 'seals'>, standing: Standing) {
+  constructor(
+    options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>,
+    standing: Standing,
+  ) {
     this.#options = options
     this.#standing = standing
     this.draft = options.kernel.draft()
@@ -113,11 +116,12 @@ export class FoldAhead {
   }
 
   #preparationOf({ needed }: WaitingInput): Preparation {
-    const { clock, seals } = this.#options
+    const { registry, clock, seals } = this.#options
     return {
       view: this.draft,
       position: this.#position,
       wallMs: clock.wallMs(),
+      registry,
       seals,
       evaluate: evaluateInline,
       blob: digest => {

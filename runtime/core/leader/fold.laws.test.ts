@@ -8,16 +8,15 @@ import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
-import { charts } from './charts.ts'
 import { TestEngine } from './engine.test.kit.ts'
 import { freezeOf } from './lookups.ts'
-import { routes } from './commands/routes.ts'
 import { PRELUDE, Storyteller, story } from './story.test.kit.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** The everyday suite tells the same stories each time; the long one others each time. */
 const TRIED = process.env['KONOR_TEST'] === 'full' ? { numRuns: 1_000 } : { numRuns: 12, seed: 1 }
 /** Compiled once: without the shortcuts of the kernel each step is made by XState, and must come to the same. */
-const machines = createChartRegistry(charts, { shortcuts: false })
+const machines = createChartRegistry(REGISTRY.statecharts, { shortcuts: false })
 
 /** What one record of a random story may never do, whatever the charts say. */
 test('what is owed stays owed until its result comes, what has ended stays as it was, what is due is told once', async t => {
@@ -40,7 +39,7 @@ const SENT_AGAIN: ReadonlySet<string> = new Set(['report', 'timer', 'effect'])
 const LATE_MAX = 5
 
 async function holds({ journal }: TestEngine): Promise<void> {
-  const kernel = new Kernel(machines, routes)
+  const kernel = new Kernel(machines, REGISTRY.handlers)
   const actors = new Map<Address, ActorRecord>()
   let owed: ReadonlyMap<string, Effect> = new Map()
   let late: readonly Input[] = []

@@ -1,17 +1,15 @@
 import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
-import { createChartRegistry } from '../kernel/machine.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
-import { charts } from './charts.ts'
 import { SYSTEM, type TestEngine } from './engine.test.kit.ts'
 import { inputOf } from './input-of.ts'
-import { routes } from './commands/routes.ts'
 import type { CommandName } from './commands/commands.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** What an engine was told until now, folded as an earlier version did. */
 export async function foldedAs(foldVersion: number, { journal }: TestEngine): Promise<Kernel> {
-  const kernel = new Kernel(createChartRegistry(charts), routes)
+  const kernel = REGISTRY.createKernel()
   for await (const record of journal.read(1))
     foldInputs(kernel, decodeInputs(record.payload), record, foldVersion)
   return kernel

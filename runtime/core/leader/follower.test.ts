@@ -10,16 +10,25 @@ import { Follower } from './follower.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
 import { LEASE_MS, SILENT_LEASES } from './lease.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** @param stoodMs it begins, and stands still for so long: what is due then fires when it goes on. */
 async function follow(log: TestSharedLog, stoodMs = 0) {
   const journal = log.open()
-  const { kernel } = await openKernel(journal)
+  const { kernel } = await openKernel(REGISTRY, journal)
   const clock = new VirtualClock()
   const startTimer = clock.startTimer.bind(clock)
   clock.startTimer = (ms, fire) => startTimer(Math.max(ms, stoodMs - clock.monotonicMs()), fire)
   const random = new SeededRandom('follower')
-  const follower = new Follower({ kernel, journal, clock, random, logger: silentLogger, leaseMs: LEASE_MS })
+  const follower = new Follower({
+    registry: REGISTRY,
+    kernel,
+    journal,
+    clock,
+    random,
+    logger: silentLogger,
+    leaseMs: LEASE_MS,
+  })
   let outcome: unknown = 'follows'
   const silent = follower.untilSilent().then(
     () => (outcome = 'silent'),

@@ -11,6 +11,7 @@ import type { Random } from '../../lib/ports/random.ts'
 import { BlobCache } from './blobs.ts'
 import type { Folded, Leader, Recorded } from './leader.ts'
 import { Silence } from './lease.ts'
+import { Registry } from './registry.ts'
 
 /** No record has this id: a log that says so for certain has just taken a message of ours. */
 const NO_RECORD = 'nobody-leads'
@@ -22,6 +23,7 @@ interface Beat {
 }
 
 export interface FollowerOptions {
+  readonly registry: Registry
   /** Folded up to where the log is followed from. The follower alone moves it until it rests. */
   readonly kernel: Kernel
   readonly journal: SharedJournal
@@ -45,6 +47,10 @@ export class Follower implements Leader {
 
   constructor(options: FollowerOptions) {
     this.#options = options
+  }
+
+  get registry(): Registry {
+    return this.#options.registry
   }
 
   get view(): StateView {

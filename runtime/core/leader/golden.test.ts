@@ -9,26 +9,25 @@ import { Kernel } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { charts } from './charts.ts'
 import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
 import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
-import { tellDeliveries } from '../../server/central/deployments/played-deliveries.test.kit.ts'
+import { tellDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
 import {
   tellAdoption,
   tellLooks,
   tellReferences,
-} from '../../server/central/deployments/played-platform.test.kit.ts'
-import { tellUpgrades } from '../../server/central/deployments/played-upgrades.test.kit.ts'
-import { routes } from './commands/routes.ts'
+} from '../../platform/deployments/controllers/played-platform.test.kit.ts'
+import { tellUpgrades } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
 import { tellStacks } from './stack-story.test.kit.ts'
 import { type Deed, PRELUDE, Storyteller } from './story.test.kit.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /**
  * A journal as each fold version wrote it: one record a line, payload and outputs in base64, and at the end the hash of
  * the state that they fold to. `KONOR_ACCEPT=1` writes that of a new version, once: it is frozen from then on.
  */
-const FOLDER = join('runtime', 'kernel', 'golden')
+const FOLDER = join('runtime', 'core', 'kernel', 'golden')
 /** The oldest that any journal was written as. */
 const FIRST_VERSION = 2
 
@@ -49,11 +48,14 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
     t.true(existsSync(path))
     const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
     const { stateHash } = JSON.parse(lines.pop() ?? '{}') as { stateHash: Digest }
-    const kernel = new Kernel(createChartRegistry(charts, { chartNamed: ownChartNamed }), routes)
+    const kernel = new Kernel(
+      createChartRegistry(REGISTRY.statecharts, { chartNamed: ownChartNamed }),
+      REGISTRY.handlers,
+    )
     // The kernel's own way through the commonest steps must be XState's.
     const unhurried = new Kernel(
-      createChartRegistry(charts, { shortcuts: false, chartNamed: ownChartNamed }),
-      routes,
+      createChartRegistry(REGISTRY.statecharts, { shortcuts: false, chartNamed: ownChartNamed }),
+      REGISTRY.handlers,
     )
     const types = new Set<string>()
     for (const line of lines) {

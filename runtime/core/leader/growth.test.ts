@@ -19,6 +19,7 @@ import { openKernel } from './open-kernel.ts'
 import { prepareDeleteSet } from './prepare-apply.ts'
 import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './job-limits.ts'
 import { RESULTS_WAITING_MAX } from './step-runner.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** Counts the actors that are read from the durable state from now on. */
 function countReads({ kernel: { state } }: TestEngine): { actors: number } {
@@ -65,7 +66,7 @@ test('ten times the groups cost writes that do not touch them no more reads', as
 test('a set that more than 2,000 groups layer is changed in all of them', async t => {
   const engine = await startFleet(2_001)
   const job = await setLevel(engine, SHARED, 'second')
-  const { state, groups, plan } = jobView(engine.leader.view, engine.record(jobAddress(job)), 1)
+  const { state, groups, plan } = jobView(engine.leader, engine.record(jobAddress(job)))
   t.is(state, 'succeeded')
   t.is(groups.filter(({ outcome, revision }) => outcome === 'committed' && revision === 2).length, 2_001)
   t.is(plan.steps.length, 2_001)
@@ -91,7 +92,7 @@ test('wide jobs, also one that had to wait, give each group its own layers and p
   })
   t.is(engine.group('g7').committed?.pins[SHARED]?.version, 3)
   await engine.stop()
-  const { kernel } = await openKernel(engine.journal)
+  const { kernel } = await openKernel(REGISTRY, engine.journal)
   t.deepEqual(encodeState(kernel.state), encodeState(engine.kernel.state))
 })
 

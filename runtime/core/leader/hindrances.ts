@@ -5,7 +5,7 @@ import { personOf } from '../governance/person.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { StepHindrances } from '../contract/request-views.ts'
-import { gate } from './commands/gate.ts'
+import { gate, type RegisteredState } from './commands/gate.ts'
 import { lacksApprovals, whyNotPublishAs, whyNotStep } from './commands/requests.ts'
 
 const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
@@ -32,11 +32,11 @@ export function stepHindrances(view: StateView, principal: string, id: string): 
 }
 
 /** Why somebody may not steer a group, drain a node, make keys or ask to change a ConfigSet; undefined if they may. */
-export function hindranceAt(view: StateView, principal: string, about: string): string | undefined {
+export function hindranceAt(state: RegisteredState, principal: string, about: string): string | undefined {
   const name = restOf(about as Address)
   const asked = ASKED[kindOf(about as Address)]?.(name)
   if (asked === undefined) return undefined
-  const refusal = gate(view, { ...asked, by: principal, scopes: [] })
+  const refusal = gate(state, { ...asked, by: principal, scopes: [] })
   // That others have to agree first keeps nobody from asking.
   return refusal?.code === 'KONOR_ENGINE_DENIED' ? refusal.message : undefined
 }

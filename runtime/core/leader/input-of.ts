@@ -7,7 +7,11 @@ import type { Idempotency } from './commands/idempotency.ts'
 import type { CommandName } from './commands/commands.ts'
 
 /** What a caller asks of a route, as an input. */
-export function inputOf(caller: Caller, route: CommandName, body: object): Input {
+export function inputOf<Name extends string = CommandName>(
+  caller: Caller,
+  route: NoInfer<Name>,
+  body: object,
+): Input {
   const trace = traceIdOf(caller.traceparent)
   return {
     route,

@@ -7,9 +7,8 @@ import type { Input } from '../kernel/input.ts'
 import { type FoldableRecord, Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { charts } from './charts.ts'
 import { declare, TestEngine } from './engine.test.kit.ts'
-import { routes } from './commands/routes.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const NODES = 1_000
 const REVISIONS = 4
@@ -71,7 +70,7 @@ function foldAll(
   inputs: readonly (readonly Input[])[],
   options = { shortcuts: true },
 ): void {
-  const kernel = new Kernel(createChartRegistry(charts, options), routes)
+  const kernel = new Kernel(createChartRegistry(REGISTRY.statecharts, options), REGISTRY.handlers)
   for (const [index, { seq, timeline, epoch, timeMs, wallMs }] of records.entries()) {
     const position = { seq, timeline, epoch, timeMs, foldVersion: FOLD_VERSION }
     const draft = kernel.draft()
@@ -81,14 +80,14 @@ function foldAll(
 }
 
 function replayAll(records: readonly FoldableRecord[]): void {
-  const kernel = new Kernel(createChartRegistry(charts), routes)
+  const kernel = REGISTRY.createKernel()
   for (const record of records) kernel.replay(record)
   digestOfBytes(encodeState(kernel.state))
 }
 
 function countTransitions(records: readonly FoldableRecord[]): number {
   let count = 0
-  const registry = createChartRegistry(charts)
+  const registry = createChartRegistry(REGISTRY.statecharts)
   const counted = new Map<string, ChartMachine>()
   for (const name of registry.names) {
     const machine = registry.machineOf(name)
@@ -108,7 +107,7 @@ function countTransitions(records: readonly FoldableRecord[]): number {
     ...registry,
     machineOf: name => counted.get(name) ?? registry.machineOf(name),
   }
-  const kernel = new Kernel(counting, routes)
+  const kernel = new Kernel(counting, REGISTRY.handlers)
   for (const record of records) kernel.replay(record)
   return count
 }

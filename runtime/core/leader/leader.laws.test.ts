@@ -14,6 +14,7 @@ import { createLeader } from './create-leader.ts'
 import type { RunningLeader } from './leader.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 100
 /** Turns of the event loop that are enough for every answer that can be given. */
@@ -64,13 +65,14 @@ class Contest {
 
   async begin(): Promise<void> {
     const journal = new FickleJournal({ disk: this.#disk })
-    const { kernel } = await openKernel(journal)
+    const { kernel } = await openKernel(REGISTRY, journal)
     const { timeline, epoch } = kernel.position
     const life: Life = {
       journal,
       asked: [],
       isDeposed: false,
       leader: createLeader({
+        registry: REGISTRY,
         seals: new Seals(derivedRing(new Uint8Array(32))),
         kernel,
         journal,

@@ -13,6 +13,7 @@ import type { Faults } from '../../lib/ports/fault-points.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import type { Evaluate, Evaluator } from '../manifest/evaluation.ts'
+import { Registry } from './registry.ts'
 
 /** An input with the blobs that it names: they become durable together with its record. */
 export interface Prepared {
@@ -22,6 +23,7 @@ export interface Prepared {
 
 /** What `prepare` may use: the state just before the input is folded, and blobs that are at hand. */
 export interface Preparation {
+  readonly registry: Registry
   readonly view: StateView
   readonly position: Position
   /** The leader's wall clock. */
@@ -55,6 +57,7 @@ export interface Folded {
  * and listeners see them.
  */
 export interface Leader {
+  readonly registry: Registry
   /** The durable state. */
   readonly view: StateView
   readonly position: Position
@@ -91,7 +94,7 @@ export interface SealingLeader extends Leader {
 }
 
 /** What reads answer from: a state, and where in the journal it stands. A leader's goes on, a replayed one does not. */
-export type PositionedState = Pick<Leader, 'view' | 'position'>
+export type PositionedState = Pick<Leader, 'registry' | 'view' | 'position'>
 
 /** Thrown inside `prepare` when blobs must be read first. */
 export class BlobsNeeded extends Error {
@@ -112,6 +115,8 @@ export interface Appended {
 }
 
 export interface LeaderOptions {
+  /** The registry that created `kernel`. */
+  readonly registry: Registry
   readonly kernel: Kernel
   readonly journal: Journal
   readonly clock: Clock

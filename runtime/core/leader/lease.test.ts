@@ -11,18 +11,20 @@ import { holdLease, LEASE_MS, SILENT_LEASES } from './lease.ts'
 import type { RunningLeader } from './leader.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const SYSTEM = { by: 'system', scopes: ['system'] }
 
 /** A leader that has claimed the next epoch on the log and holds its lease. */
 async function lead(log: TestSharedLog) {
   const journal = log.open()
-  const { kernel } = await openKernel(journal)
+  const { kernel } = await openKernel(REGISTRY, journal)
   const [clock, random] = [new VirtualClock(), new SeededRandom(`lease ${kernel.position.seq}`)]
   const epoch = kernel.position.epoch + 1
   const parts = { journal, clock, random, logger: silentLogger }
   const causes: unknown[] = []
   const leader = createLeader({
+    registry: REGISTRY,
     seals: new Seals(derivedRing(new Uint8Array(32))),
     ...parts,
     kernel,

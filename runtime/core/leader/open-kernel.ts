@@ -1,11 +1,10 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint, Journal } from '../../journal/journal.ts'
-import { Kernel, Trail } from '../kernel/kernel.ts'
+import { type Kernel, Trail } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
-import { routes } from './commands/routes.ts'
-import { sharedMachines } from './charts.ts'
+import { Registry } from './registry.ts'
 
 export interface OpenedKernel {
   readonly kernel: Kernel
@@ -20,11 +19,15 @@ export interface OpenedKernel {
  * is believed only when its bytes have the hash that a record of the chain names; otherwise an older one is tried, and
  * at last none. Each record's outputs must come out as they were stored, and each record up to the head must be there.
  */
-export async function openKernel(journal: Journal, logger: Logger = silentLogger): Promise<OpenedKernel> {
+export async function openKernel(
+  registry: Registry,
+  journal: Journal,
+  logger: Logger = silentLogger,
+): Promise<OpenedKernel> {
   const { seq: headSeq } = await journal.head()
   for (let atSeq = headSeq; ;) {
     const checkpoint = await journal.getCheckpoint(atSeq)
-    const opened = await foldFrom(journal, checkpoint, headSeq)
+    const opened = await foldFrom(registry, journal, checkpoint, headSeq)
     if (opened !== undefined) return opened
     logger.warn({ seq: checkpoint?.seq }, 'skipping a checkpoint that does not match the hash chain')
     atSeq = (checkpoint?.seq ?? 0) - 1
@@ -33,11 +36,12 @@ export async function openKernel(journal: Journal, logger: Logger = silentLogger
 
 /** Folds from a checkpoint to the head; undefined when the chain does not vouch for the checkpoint. */
 async function foldFrom(
+  registry: Registry,
   journal: Journal,
   checkpoint: Checkpoint | undefined,
   headSeq: number,
 ): Promise<OpenedKernel | undefined> {
-  const kernel = new Kernel(sharedMachines(), routes, new Trail())
+  const kernel = registry.createKernel(new Trail())
   if (checkpoint !== undefined) {
     if (digestOfBytes(checkpoint.state) !== checkpoint.stateHash) return undefined
     kernel.restore(checkpoint.state)

@@ -40,7 +40,10 @@ export function historyField({ view, position }: PositionedState): { readonly hi
 }
 
 /** Whether this journal holds all that an agent has heard. Of an older agent only its epoch is known. */
-export function holdsAllOf({ view, position }: PositionedState, hello: AgentHello): boolean {
+export function holdsAllOf(
+  { view, position }: Omit<PositionedState, 'registry'>,
+  hello: AgentHello,
+): boolean {
   if (compareOrder(hello, position) > 0) return false
   if (hello.borrowed?.some(one => lacksRevision(view, one.group, one)) === true) return false
   return !hello.history || holdsMark(claimsOf(view), position.seq, hello.history)

@@ -31,13 +31,11 @@ import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed } from './lookups.ts'
-import { ordersOf, refuseEditedOutputs, withOutputsKept } from './orders.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type AddedReference,
   type DeclareBody,
   DRAFT_ACTION,
-  OUTPUTS_ACTION,
   packPlan,
   ROLLBACK_ACTION,
   SEAL_ACTION,
@@ -46,10 +44,8 @@ import {
 } from './commands/declare-body.ts'
 import { gate } from './commands/gate.ts'
 import { pathsToRedeclare } from './redeclare.ts'
-import { refuseDenied } from './rules.ts'
-import { refuseUnfitPolicies } from './upgrade-policy.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
-import type { PreparedOrder } from './order-flags.ts'
+import type { PreparedOrder } from './module.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -93,21 +89,12 @@ export function prepareApply(
   const references = authorizedReferences(preparation, request, given)
   if ('input' in references) return references
   refuseFailedChecks(preparation.evaluate, given)
-  const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
-  const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
-  const declared = sealedDocuments(preparation, layered, MODES[request.action])
-  const orders = ordersOf(
-    preparation,
-    { job: request.id, by: request.caller.principal },
-    declared,
-    request.options.order,
-  )
-  refuseDenied(preparation, orders, declared)
-  refuseUnfitPolicies(preparation.view, declared)
-  if (!isOfOutputs && request.action !== SEAL_ACTION)
-    refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
-  const isEdit = wishes.some(({ edit }) => edit !== undefined)
-  const adopted = adoptedGroups(preparation.view, declared, isEdit)
+  const hooks = preparation.registry.applyHooks
+  const mutated = hooks.reduce((all, hook) => hook.mutate?.(preparation, request, all, wishes) ?? all, given)
+  const declared = sealedDocuments(preparation, mutated, MODES[request.action])
+  const edits = wishes.flatMap(({ edit }) => edit ?? [])
+  const orders = hooks.flatMap(hook => hook.validate?.(preparation, request, declared, edits) ?? [])
+  const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)
   // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
   const retry = [...new Set(wishes.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
   const redeclared = pathsToRedeclare(preparation.view, declared, wishes, request.options.supersede === true)
@@ -169,7 +156,7 @@ function authorizedReferences(
   const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
   if (action === DRAFT_ACTION || isReadOnlyPreview)
     refuseHidden(preparation.view, caller.principal, references)
-  else if (gate(preparation.view, prepareDenied(request, { references }).input))
+  else if (gate(preparation, prepareDenied(request, { references }).input))
     return prepareDenied(request, { references })
   return references
 }
@@ -281,7 +268,7 @@ export function prepareDeleteSet(
   if (head === undefined || 'tombstone' in head) {
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
   }
-  refuseEditedOutputs(preparation, [documentAt(path, {}, {})], [])
+  for (const hook of preparation.registry.applyHooks) hook.validateSetDeletion?.(preparation, path)
   if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
   const compiled = compileJob(preparation, { documents: [], touched: [], removed: [path], relayered: [] })
   const body: DeclareBody = {

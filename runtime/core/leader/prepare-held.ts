@@ -69,7 +69,7 @@ export function prepareKeep(
   const { view } = preparation
   const group = existingGroup(view, name)
   // Checked first, because the refusals below describe the group's paths. The fold checks the rights at each path.
-  const denied = hindranceAt(view, request.caller.principal, `group/${name}`)
+  const denied = hindranceAt(preparation, request.caller.principal, `group/${name}`)
   if (denied !== undefined) throw new KonorError('KONOR_ENGINE_DENIED', denied, { details: { group: name } })
   const found = group.candidate?.revision ?? group.committed?.revision ?? 0
   if (seen !== undefined && seen !== found)

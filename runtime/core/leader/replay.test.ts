@@ -1,15 +1,12 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { createChartRegistry } from '../kernel/machine.ts'
-import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { charts } from './charts.ts'
 import { checkEnd, checkRecord, memoryOf } from './check-record.ts'
 import { TestEngine } from './engine.test.kit.ts'
 import { checkInvariants } from './invariants.test.kit.ts'
-import { routes } from './commands/routes.ts'
 import { PRELUDE, Storyteller, story } from './story.test.kit.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 20
 
@@ -39,8 +36,8 @@ test('replay equals the live state byte for byte, from the start and from a chec
 /** Folds the journal again, record by record, and once more from a checkpoint somewhere in it. */
 async function replayed(engine: TestEngine, middle: number): Promise<void> {
   const live = encodeState(engine.kernel.state)
-  const again = new Kernel(createChartRegistry(charts), routes)
-  const fromCheckpoint = new Kernel(createChartRegistry(charts), routes)
+  const again = REGISTRY.createKernel()
+  const fromCheckpoint = REGISTRY.createKernel()
   const checkpointSeq = Math.ceil(middle * engine.kernel.position.seq)
   const memory = memoryOf(again.state)
   for await (const record of engine.journal.read(1)) {

@@ -1,9 +1,9 @@
 import test from 'ava'
 import { contextOf } from '../kernel/actor-record.ts'
-import { KINDS } from '../kinds/kinds.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 import { prepareApply } from './prepare-apply.ts'
+import { KINDS } from '../../kinds.ts'
 
 test('a version keeps its --message itself, since it outlives its job; the next one does not inherit it', async t => {
   const engine = await TestEngine.start()

@@ -127,3 +127,9 @@ export function addressOfDocument(document: ManifestDocument): Address {
       return addressNamed(document.of, document.name)
   }
 }
+
+export function plainOf(documents: readonly ManifestDocument[], kind: string): readonly PlainDocument[] {
+  return documents.filter(
+    (document): document is PlainDocument => document.kind === 'Plain' && document.of === kind,
+  )
+}

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { KINDS } from '../kinds/kinds.ts'
 import type { RuleExample } from './document-kind.ts'
 import { parseManifests } from './parse-manifests.ts'
 import { exampleProblem } from './rule-examples.ts'
 import { expressionFault, mayRead } from './rule-expression.ts'
+import { KINDS } from '../../kinds.ts'
 
 const allows = (expression: string, given: Partial<RuleExample>) =>
   exampleProblem(expression, { name: 'it', expect: 'allow', ...given })

@@ -1,5 +1,5 @@
 import type { Step } from './json-pointer.ts'
-import type { Schema } from './json-schema.ts'
+import { type Schema, text } from './json-schema.ts'
 
 /** Members of a schema that hold another schema, a list of some, or some by names of the author's. */
 const ONE = new Set([
@@ -56,4 +56,10 @@ export function isOneResource(schema: Schema): boolean {
 /** `true` and `false` are schemas, too: ones that say nothing more. */
 export function isSchema(value: unknown): value is Schema {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+export const fileModeSchema = {
+  ...text('an octal mode in quotes, such as "755"'),
+  pattern: '^0?[4-7][0-7]{2}$',
+  maxLength: 512,
 }

@@ -14,7 +14,7 @@ import type { Scene, SceneStanding } from '../contract/verdict-views.ts'
 import { activePaths } from '../drawing/chart-graph.ts'
 import { candidateFor } from '../leader/candidate-for.ts'
 import { chooseFor } from '../leader/pure-steps.ts'
-import { sharedMachines } from '../leader/charts.ts'
+import { policyMachines } from '../leader/charts.ts'
 import type { ChartMachine } from '../kernel/machine.ts'
 import type { Snapshot, ActorStep } from '../kernel/step.ts'
 import type { CastNode } from './casts.ts'
@@ -82,7 +82,7 @@ export class Stage {
     // The policies that follow are verified for themselves.
     const { then: _, ...alone } = policy
     this.#policy = alone
-    const machines = sharedMachines()
+    const machines = policyMachines()
     this.#rollout = machines.machineOf(machines.newestOf('rollout', FOLD_VERSION))
     this.#run = run ?? machines.machineOf(policy.chart)
   }

@@ -3,7 +3,7 @@ import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../../policies/kit/policy-chart.ts'
 import { budgetOf, decidingOf, hasAnswered, neededOf } from '../../../policies/vocabulary/guards.ts'
-import { sharedMachines } from '../leader/charts.ts'
+import { policyMachines } from '../leader/charts.ts'
 import type { PolicyWarning, PromiseVerdict, Verification } from '../contract/verdict-views.ts'
 import { castsFor, openingOf } from './casts.ts'
 import { Coverage, type Gaps } from './coverage.ts'
@@ -44,7 +44,7 @@ export function* provePolicy(
   policy: ResolvedPolicy,
   { nodes = NODES, momentsMax = MOMENTS_MAX }: ProofOptions = {},
 ): Generator<void, Verification, void> {
-  const { chart } = sharedMachines().machineOf(policy.chart)
+  const { chart } = policyMachines().machineOf(policy.chart)
   const coverage = new Coverage(chart)
   const stage = new Stage(policy, coverage.machine)
   const judge = new Judge(stage, policy)

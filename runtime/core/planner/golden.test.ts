@@ -25,7 +25,7 @@ import { renderPlan } from './render-plan.test.kit.ts'
  * To accept new output: `KONOR_ACCEPT=1 npx ava build/runtime/core/planner/golden.test.js`, then read the
  * difference.
  */
-const FOLDER = join('runtime', 'planner', 'golden')
+const FOLDER = join('runtime', 'core', 'planner', 'golden')
 const ORIGIN = { file: 'golden', line: 1 }
 
 for (const file of readdirSync(FOLDER).sort()) {

@@ -1,11 +1,10 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { routes } from '../leader/commands/routes.ts'
-import { sharedMachines } from '../leader/charts.ts'
 import type { Checkpoint } from '../../journal/journal.ts'
-import { Kernel } from '../kernel/kernel.ts'
+import type { Kernel } from '../kernel/kernel.ts'
 import { LOOK_AHEAD_RECORDS, namedHashes } from './records-ahead.ts'
 import { type Pace, Replay, type ReplayedJournal } from './replay.ts'
+import { Registry } from '../leader/registry.ts'
 
 export interface ReplayOptions {
   /** Fold every record from the first, also where a checkpoint would spare it: verifies all of them. */
@@ -22,12 +21,13 @@ export interface ReplayOptions {
  * `KONOR_JOURNAL_COMPACTED` for history that was dropped.
  */
 export async function openReplay(
+  registry: Registry,
   journal: ReplayedJournal,
   seq: number,
   { fromStart = false, pace, recordsMax = Infinity }: ReplayOptions = {},
 ): Promise<Replay> {
   await refuseBeyondHead(journal, seq)
-  const kernel = new Kernel(sharedMachines(), routes)
+  const kernel = registry.createKernel()
   const checkpoint = fromStart ? undefined : await vouchedCheckpoint(journal, seq)
   const records = seq - (checkpoint?.seq ?? 0)
   if (records > recordsMax) {
@@ -51,11 +51,12 @@ export async function refuseBeyondHead(journal: ReplayedJournal, seq: number): P
 
 /** A kernel with the state of a journal at `seq`: what a simulation continues from. */
 export async function stateAt(
+  registry: Registry,
   journal: ReplayedJournal,
   seq: number,
   options: ReplayOptions = {},
 ): Promise<Replay> {
-  const replay = await openReplay(journal, seq, options)
+  const replay = await openReplay(registry, journal, seq, options)
   await replay.foldTo(seq)
   return replay
 }

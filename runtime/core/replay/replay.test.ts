@@ -15,6 +15,7 @@ import { encodeState } from '../kernel/state-codec.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { ForkedDisk, ForkedJournal } from './forked-journal.ts'
 import { openReplay, stateAt } from './open-replay.ts'
+import { REGISTRY } from '../../modules.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 300 : 6
 
@@ -50,9 +51,9 @@ test('wherever the live kernel stood in a random story, the replay has its state
       await teller.tell(batches)
       await engine.stop()
       const { seq } = await engine.journal.head()
-      const replay = await openReplay(engine.journal, 1)
+      const replay = await openReplay(REGISTRY, engine.journal, 1)
       const middleSeq = Math.ceil(middle * seq)
-      const inBetween = digestOfBytes(encodeState((await stateAt(engine.journal, middleSeq)).state))
+      const inBetween = digestOfBytes(encodeState((await stateAt(REGISTRY, engine.journal, middleSeq)).state))
       let compared = 0
       for await (const { record } of replay.steps(seq)) {
         const expected = [live.get(record.seq), record.seq === middleSeq ? inBetween : undefined]
@@ -65,7 +66,7 @@ test('wherever the live kernel stood in a random story, the replay has its state
       t.is(compared, live.size)
       t.true(compared > 5)
       t.is(replay.checks.stateHashes, 1)
-      const jump = await stateAt(engine.journal, seq, { fromStart })
+      const jump = await stateAt(REGISTRY, engine.journal, seq, { fromStart })
       t.is(jump.checks.fromSeq, fromStart ? 0 : checkpointSeq)
       t.deepEqual(encodeState(jump.state), encodeState(engine.kernel.state))
     }),
@@ -79,8 +80,12 @@ test('a replay says where it can not go', async t => {
   await engine.quiet()
   await engine.stop()
   const { seq } = await engine.journal.head()
-  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', openReplay(engine.journal, seq + 1))
-  await throwsCode(t, 'KONOR_REPLAY_TOO_LONG', openReplay(engine.journal, seq, { recordsMax: seq - 1 }))
+  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', openReplay(REGISTRY, engine.journal, seq + 1))
+  await throwsCode(
+    t,
+    'KONOR_REPLAY_TOO_LONG',
+    openReplay(REGISTRY, engine.journal, seq, { recordsMax: seq - 1 }),
+  )
 })
 
 /** The journal of a short story, each record made anew by `change`, under a chain that holds. */
@@ -113,11 +118,11 @@ test('a record that was changed under a chain made anew is named, with what diff
     if (first === undefined) throw new Error('record 3 has no output')
     return { outputs: encodeOutputs([{ ...first, data: { ...first.data, actor: 'key/odmin' } }, ...rest]) }
   })
-  const thrown = await thrownBy(stateAt(journal, (await journal.head()).seq))
+  const thrown = await thrownBy(stateAt(REGISTRY, journal, (await journal.head()).seq))
   t.is(thrown.code, 'KONOR_KERNEL_DIVERGED')
   t.like(thrown.details, { seq: 3, output: 0, field: 'actor' })
   t.regex(thrown.message, /record 3, output 0: the journal recorded a different actor for audit of/)
-  t.is((await stateAt(journal, 2)).position.seq, 2)
+  t.is((await stateAt(REGISTRY, journal, 2)).position.seq, 2)
 })
 
 test('records of a newer program, and bytes that are no inputs, are named', async t => {
@@ -126,11 +131,11 @@ test('records of a newer program, and bytes that are no inputs, are named', asyn
       ? { payload: encodeCanonical({ fold: FOLD_VERSION + 1, inputs: decodeInputs(payload) as never }) }
       : {},
   )
-  const refused = await thrownBy(stateAt(newer, 3))
+  const refused = await thrownBy(stateAt(REGISTRY, newer, 3))
   t.is(refused.code, 'KONOR_KERNEL_FOLD_VERSION')
   t.is(refused.details['seq'], 3)
   const garbage = await rechained(({ seq }) => (seq === 3 ? { payload: Uint8Array.of(255) } : {}))
-  const damaged = await thrownBy(stateAt(garbage, 3))
+  const damaged = await thrownBy(stateAt(REGISTRY, garbage, 3))
   t.is(damaged.code, 'KONOR_JOURNAL_CORRUPT')
   t.is(damaged.details['seq'], 3)
 })
@@ -144,8 +149,8 @@ test('a flipped bit is found at its record; what is before it can be seen', asyn
   const payload = disk.records[2]?.payload
   if (payload === undefined) throw new Error('no record 3')
   payload[0] = (payload[0] ?? 0) ^ 1
-  t.is((await stateAt(engine.journal, 2)).position.seq, 2)
-  const thrown = await thrownBy(stateAt(engine.journal, 3))
+  t.is((await stateAt(REGISTRY, engine.journal, 2)).position.seq, 2)
+  const thrown = await thrownBy(stateAt(REGISTRY, engine.journal, 3))
   t.is(thrown.code, 'KONOR_JOURNAL_CORRUPT')
   t.is(thrown.details['seq'], 3)
 })
@@ -157,7 +162,7 @@ test('a state that the journal names another hash for has diverged', async t => 
   const { seq } = engine.kernel.position
   await engine.submit(SYSTEM, 'checkpoint', { seq, stateHash: 'f'.repeat(64) })
   await engine.stop()
-  const thrown = await thrownBy(stateAt(engine.journal, seq))
+  const thrown = await thrownBy(stateAt(REGISTRY, engine.journal, seq))
   t.is(thrown.code, 'KONOR_KERNEL_DIVERGED')
   t.like(thrown.details, { seq, recorded: 'f'.repeat(64) })
 })
@@ -170,7 +175,7 @@ test('a checkpoint that nothing vouches for is passed over', async t => {
   const { seq } = engine.kernel.position
   await engine.journal.putCheckpoint({ seq, stateHash: digestOfBytes(state), state })
   await engine.stop()
-  t.is((await stateAt(engine.journal, seq)).checks.fromSeq, 0)
+  t.is((await stateAt(REGISTRY, engine.journal, seq)).checks.fromSeq, 0)
 })
 
 test('a journal continues from any point as another story, and the original stays what it was', async t => {

@@ -5,6 +5,7 @@ import type { Journal } from '../../journal/journal.ts'
 import { openReplay, stateAt } from './open-replay.ts'
 import { stateSummary } from './state-summary.ts'
 import { storyLine, type StoryOptions, type StoryRecord, tellStory } from './tell-story.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** A value is committed, the next one is refused by a node, and the policy goes back. */
 async function smallStory(): Promise<TestEngine> {
@@ -22,7 +23,7 @@ async function smallStory(): Promise<TestEngine> {
 
 async function told(journal: Journal, options: StoryOptions): Promise<StoryRecord[]> {
   const records: StoryRecord[] = []
-  const replay = await openReplay(journal, options.fromSeq - 1)
+  const replay = await openReplay(REGISTRY, journal, options.fromSeq - 1)
   for await (const record of tellStory(replay, options)) records.push(record)
   return records
 }
@@ -86,7 +87,7 @@ test('a summary counts what there is and names what is under way; its lists are 
   await engine.quiet()
   await engine.stop()
   const { seq } = await engine.journal.head()
-  const summary = stateSummary(await stateAt(engine.journal, seq), 1)
+  const summary = stateSummary(await stateAt(REGISTRY, engine.journal, seq), 1)
   t.like(summary, {
     seq,
     heads: [{ path: '/a', version: 2 }],

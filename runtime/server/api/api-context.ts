@@ -64,8 +64,7 @@ export interface ApiDependencies {
   readonly centrals?: Centrals
   /** Left out: this central plays none. */
   readonly rehearsals?: Rehearsals
-  /** The declared kinds to serve; left out: those that there are. */
-  readonly kinds?: readonly Kind[]
+  readonly kinds: readonly Kind[]
   /** The inspector; left out: a line that tells how to build it. */
   readonly pages?: PageFiles
   /** Left out: sessions that end with this process. */
@@ -75,7 +74,6 @@ export interface ApiDependencies {
 
 /** What every route gets: the dependencies and what the server shares among requests. */
 export interface ApiContext extends ApiDependencies {
-  readonly kinds: readonly Kind[]
   readonly pages: PageFiles
   readonly sessions: Sessions
   /** Aborted when the server closes: ends event streams and waits. */

@@ -1,9 +1,9 @@
 import test from 'ava'
 import { GOOD_KEY } from './memory-control.test.kit.ts'
 import { startTestApi } from './start-test-api.test.kit.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { componentsOf } from './schemas/components.ts'
 import { createValidator } from './parse-request.ts'
+import { KINDS } from '../../kinds.ts'
 
 const YAML = { 'content-type': 'application/yaml' }
 

@@ -1,7 +1,6 @@
 import { Server } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import type { ApiDependencies } from './api-context.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
@@ -24,7 +23,6 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
   const closing = new AbortController()
   const context = {
     ...dependencies,
-    kinds: dependencies.kinds ?? KINDS,
     pages: dependencies.pages ?? new Map(),
     sessions:
       dependencies.sessions ?? new Sessions({ ...dependencies, secret: dependencies.random.bytes(32) }),

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { generateOpenApi } from './generate-openapi.ts'
+import { KINDS } from '../../kinds.ts'
 
 interface Document {
   readonly openapi: string
@@ -7,7 +8,7 @@ interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, object>> }
 }
 
-const generated = generateOpenApi('0.0.0-test')
+const generated = generateOpenApi('0.0.0-test', KINDS)
 
 test('the document is OpenAPI 3.1 and every reference in it leads somewhere', async t => {
   const text = await generated

@@ -2,14 +2,14 @@ import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Control } from '../../core/contract/control.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { Sessions } from './sessions/sessions.ts'
+import type { Kind } from '../../core/kinds/kind.ts'
 
 /** The OpenAPI 3.1 document of all routes, as the text of `docs/reference/openapi.json`. */
-export async function generateOpenApi(version: string): Promise<string> {
+export async function generateOpenApi(version: string, kinds: readonly Kind[]): Promise<string> {
   const health: Control['health'] = () => ({
     ready: false,
     checks: [],
@@ -25,7 +25,7 @@ export async function generateOpenApi(version: string): Promise<string> {
     clock: nodeClock,
     random: nodeRandom,
     metrics: createMetrics(version),
-    kinds: KINDS,
+    kinds,
     pages: new Map(),
     sessions: new Sessions({ secret: new Uint8Array(32), clock: nodeClock, random: nodeRandom }),
     options: {},

@@ -4,7 +4,6 @@ import Fastify from 'fastify'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { createValidator, rewriteActorUrl, rewriteConfigUrl } from './parse-request.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { createMemoryControl } from './memory-control.test.kit.ts'
@@ -12,6 +11,7 @@ import { createMetrics } from './metrics/create-metrics.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
 import { Sessions } from './sessions/sessions.ts'
+import { KINDS } from '../../kinds.ts'
 
 const segment = fc.stringMatching(/^[a-z0-9]([a-z0-9._-]{0,10}[a-z0-9])?$/)
 

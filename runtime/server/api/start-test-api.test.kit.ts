@@ -7,6 +7,7 @@ import type { ApiDependencies, ApiOptions, Centrals } from './api-context.ts'
 import { createApi } from './create-api.ts'
 import { createMemoryControl, GOOD_KEY } from './memory-control.test.kit.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
+import { KINDS } from '../../kinds.ts'
 
 /** A real server on a free loopback port, over a control in memory; closed when the test ends. */
 export async function startTestApi(
@@ -18,6 +19,7 @@ export async function startTestApi(
   const memory = createMemoryControl()
   const metrics = createMetrics('0.0.0-test')
   const api = await createApi({
+    kinds: KINDS,
     control: memory.control,
     logger: silentLogger,
     clock,

@@ -8,6 +8,7 @@ import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { composeReplica, type ReplicaOptions } from './compose-replica.ts'
+import { REGISTRY } from '../../modules.ts'
 
 export const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
 /** What opens the doors of the test's centrals. */
@@ -26,6 +27,7 @@ export class TestCentrals {
   start(name: string, onRole: ReplicaOptions['onRole'] = () => {}, own: Partial<ReplicaOptions> = {}) {
     const journal = this.log.open()
     const replica = composeReplica({
+      registry: REGISTRY,
       journal,
       name,
       onRole,

@@ -2,12 +2,8 @@ import { otherVersions } from '../../monitoring/health/other-versions.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { RunningLeader } from '../../core/leader/leader.ts'
 import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { AppsBoard, appsControl } from './apps/apps-board.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
-import { Dispatcher, type DispatcherOptions } from './deployments/dispatcher.ts'
-import { deploymentConditions } from './deployments/deployment-conditions.ts'
-import { DriftWatch } from './deployments/drift-watch.ts'
 import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
@@ -19,13 +15,14 @@ import { KeyRotation } from './membership/key-rotation.ts'
 import { openAnalytics } from './open-analytics.ts'
 import { openChecks } from './open-checks.ts'
 import { createReads } from './reads/create-reads.ts'
-import { followSources } from './sources/follow-sources.ts'
-import { sourcesBehind } from './sources/sources-behind.ts'
 import { type SharedLease, takeLead } from './take-lead.ts'
 import { createWrites } from './writes/create-writes.ts'
 import { createTokenMint } from './writes/token-mint.ts'
+import { mergeParts, type ServerRegistry } from './module.ts'
+import type { SourceControl } from '../../core/contract/source-views.ts'
 
 export interface ComposedCentral {
+  readonly registry: ServerRegistry
   readonly control: Control
   readonly leader: RunningLeader
   readonly links: LinkHost
@@ -39,7 +36,7 @@ export interface ComposedCentral {
  * `closers`, also when it throws.
  */
 export async function composeCentral(options: ComposeOptions, closers: Closers): Promise<ComposedCentral> {
-  return composeLeader(options, await openKernel(options.journal, options.logger), closers)
+  return composeLeader(options, await openKernel(options.registry, options.journal, options.logger), closers)
 }
 
 /**
@@ -53,7 +50,7 @@ export async function composeLeader(
   closers: Closers,
   shared?: SharedLease,
 ): Promise<ComposedCentral> {
-  const { journal, keys, clock, random, logger, version, kinds = KINDS } = options
+  const { journal, keys, clock, random, logger, version, registry } = options
   const analytics = openAnalytics(options)
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
@@ -65,12 +62,13 @@ export async function composeLeader(
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
   const board = new AppsBoard({ clock, view: () => leader.view })
-  const runners = history.lookingControl ? undefined : openRunners({ leader, clock, random, logger }, closers)
+  const term = { leader, options, closers, isRecoveryMode: history.lookingControl !== undefined }
+  const leading = registry.modules.flatMap(module => module.lead?.(term) ?? [])
   const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
     apps: board,
-    runners,
+    runners: leading.find(({ runners }) => runners !== undefined)?.runners,
     gate: history.gate,
   })
   closers.push(() => links.stop())
@@ -83,7 +81,7 @@ export async function composeLeader(
     ...folded,
     clusterId,
     version,
-    kinds,
+    registry,
     ...(options.healthChecks === undefined ? {} : { healthChecks: options.healthChecks }),
   })
   const context = {
@@ -92,16 +90,15 @@ export async function composeLeader(
     random,
     tokens: tokenMintOf(options, leader, clusterId, linkAddress),
     isLinked: (node: string) => links.connected(node),
-    kinds,
     reads,
-    runners,
+    modules: leading,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   }
   const writes = createWrites(context)
-  const parts = { leader, links, linkAddress, gossip }
+  const parts = { registry, leader, links, linkAddress, gossip }
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
-  const sources = followSources(context, options, closers)
-  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...deploymentConditions(clock)]
+  const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
+  const own = [otherVersions(version, clock), ...controllers.flatMap(({ conditions = [] }) => conditions)]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {
@@ -110,21 +107,11 @@ export async function composeLeader(
     ...health.reads,
     testAlerts: health.testAlerts,
     ...history.reads,
-    ...sources,
+    ...mergeParts<SourceControl>(controllers.map(one => one.control)),
     ...gossipControl({ leader, gossip, rotation }),
     ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
   }
   return { ...parts, control }
-}
-
-function openRunners(options: DispatcherOptions, closers: Closers): Dispatcher {
-  const runners = new Dispatcher(options)
-  const watch = new DriftWatch({ ...options, runners })
-  closers.push(() => {
-    watch.stop()
-    runners.stop()
-  })
-  return runners
 }
 
 function tokenMintOf(

@@ -7,7 +7,6 @@ import type { Appended, SealingLeader } from '../../core/leader/leader.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { Journal } from '../../journal/journal.ts'
-import type { Kind } from '../../core/kinds/kind.ts'
 import type { LinkTransport } from '../../network/links/link.ts'
 import type { ReadManifests } from '../../core/manifest/parse-manifests.ts'
 import type { AuditLog } from '../../lib/ports/audit-log.ts'
@@ -16,13 +15,13 @@ import type { Faults } from '../../lib/ports/fault-points.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import type { KeyRing } from '../../lib/sealing/key-ring.ts'
-import type { SourceDisk } from '../../sources/source-disk.ts'
 import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { ClusterKeys } from './keys/cluster-keys.ts'
 import type { CentralMember, CentralMemberOptions } from './membership/central-member.ts'
 import type { HealthCheck } from './reads/health-view.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
 import type { Evaluator } from '../../core/manifest/evaluation.ts'
+import type { ServerRegistry } from './module.ts'
 
 /** What a central is made of, and how it meets the world. */
 export interface ComposeOptions {
@@ -46,14 +45,13 @@ export interface ComposeOptions {
   readonly faults: Faults
   /** Makes this central a member of gossip; without it links alone say which nodes are alive. */
   readonly gossip?: GossipDoor
-  /** What can be declared; left out: every kind that there is. */
-  readonly kinds?: readonly Kind[]
+  readonly registry: ServerRegistry
   /** As in `WritesContext`. */
   readonly readManifests?: ReadManifests
   /** Runs rules and schemas outside the main thread. Without it they run inline. */
   readonly evaluator?: Evaluator | undefined
-  /** How sources are read; left out: none can be. */
-  readonly sourceDisk?: SourceDisk
+  /** Where modules store files. A simulated central has none. */
+  readonly dataDir?: string
   /** How the health of nodes is kept and told; left out: in memory, to nobody but readers. */
   readonly analytics?: CentralAnalyticsOptions
   /** What this central raises alerts for while it leads, beside what analytics finds. */

@@ -147,7 +147,7 @@ class RunningReplica implements Replica {
     let kept: OpenedKernel | undefined
     while (!this.#isClosing) {
       try {
-        kept = await this.#live(kept ?? (await openKernel(journal, logger)))
+        kept = await this.#live(kept ?? (await openKernel(this.#options.registry, journal, logger)))
       } catch (cause) {
         kept = undefined
         if (this.#isClosing) return
@@ -171,9 +171,17 @@ class RunningReplica implements Replica {
 
   /** Follows, and leads at most once. Answers the fold from which it can go on; undefined: the log is folded anew. */
   async #live(opened: OpenedKernel): Promise<OpenedKernel | undefined> {
-    const { journal, clock, random, logger } = this.#options
+    const { registry, journal, clock, random, logger } = this.#options
     const { kernel } = opened
-    const follower = new Follower({ kernel, journal, clock, random, logger, leaseMs: this.#leaseMs })
+    const follower = new Follower({
+      registry,
+      kernel,
+      journal,
+      clock,
+      random,
+      logger,
+      leaseMs: this.#leaseMs,
+    })
     this.#follower = follower
     const control = followerControl(follower, kernel, this.#options)
     this.#reads = control

@@ -11,9 +11,10 @@ import { createReads } from './reads/create-reads.ts'
 import { createMemoryHealthStore } from '../../monitoring/health/memory-health-store.ts'
 import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
 import { principalOfVouched } from './reads/key-reads.ts'
-import type { ControlWrites } from '../../core/contract/writes.ts'
+import type { ControlWrites, ModuleWrites } from '../../core/contract/writes.ts'
 import { isNews } from './writes/person-writes.ts'
-import { sourceReads } from './sources/source-views.ts'
+import { mergeParts } from './module.ts'
+import type { SourceControl } from '../../core/contract/source-views.ts'
 
 /**
  * What a central that follows answers: reads from what it has folded, which may lag behind the leader; everything that
@@ -22,11 +23,12 @@ import { sourceReads } from './sources/source-views.ts'
 export function followerControl(
   follower: Leader & { refusal(): KonorError },
   kernel: Kernel,
-  options: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
+  options: Pick<ComposeOptions, 'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
 ): Control {
-  const { journal, clock, version, healthChecks, evaluator } = options
+  const { registry, journal, clock, version, healthChecks, evaluator } = options
   const reads = createReads({
     leader: follower,
+    registry,
     kernel,
     journal,
     clock,
@@ -44,19 +46,22 @@ export function followerControl(
     throw follower.refusal()
   }
   const refuse = async (): Promise<never> => refuseNow()
-  const writes: ControlWrites = {
+  const writes: Omit<ControlWrites, keyof ModuleWrites> = {
     ...refusedWrites(refuse),
     meet: async vouched =>
       isNews(follower.view, vouched) ? refuse() : principalOfVouched(follower.view, vouched),
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
-  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
-  const own = { ...reads, ...health, ...gossip, ...sourceReads(follower) }
+  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse }
+  const ofModules = mergeParts<ModuleWrites & SourceControl>(
+    registry.modules.map(module => module.follow?.(follower, refuse)),
+  )
+  const own = { ...reads, ...health, ...gossip, ...ofModules }
   return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
 }
 
-function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'> {
+function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet' | keyof ModuleWrites> {
   return {
     apply: refuse,
     dryRun: refuse,
@@ -75,12 +80,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     rollback: refuse,
     cancelJob: refuse,
     retryJob: refuse,
-    steerDeployment: refuse,
-    steerUpgrade: refuse,
-    validateOrders: refuse,
-    forgetDeployment: refuse,
-    pullState: refuse,
-    pushState: refuse,
+    runAction: refuse,
     createToken: refuse,
     revokeToken: refuse,
     createApiKey: refuse,

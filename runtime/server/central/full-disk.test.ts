@@ -9,6 +9,7 @@ import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { startCentral } from './start-central.ts'
+import { REGISTRY } from '../../modules.ts'
 
 /** Writes until not one more byte fits. */
 async function fill(file: string): Promise<void> {
@@ -26,6 +27,7 @@ testWithSmallDisk('a central whose disk is full answers reads, and writes when t
   const url = `http://127.0.0.1:${await freePort()}`
   const start = () =>
     startCentral({
+      registry: REGISTRY,
       dataDir,
       http: new URL(url).host,
       link: '127.0.0.1:0',

@@ -25,7 +25,7 @@ export async function leadWithRoom(
   closers: Closers,
   { hasRoom, serveReads }: RoomOptions,
 ): Promise<ComposedCentral> {
-  const opened = await openKernel(options.journal, options.logger)
+  const opened = await openKernel(options.registry, options.journal, options.logger)
   let stopReads: (() => Promise<void>) | undefined
   try {
     for (;;) {
@@ -55,11 +55,12 @@ export async function leadWithRoom(
 /** A leader for reads alone: its state stands still, and it refuses every write. */
 function restingLeader(
   { state, position }: Pick<Awaited<ReturnType<typeof openKernel>>['kernel'], 'state' | 'position'>,
-  { journal }: ComposeOptions,
+  { registry, journal }: ComposeOptions,
   cause: KonorError,
 ): Leader & { refusal(): KonorError } {
   const refuse = (): Promise<Recorded> => Promise.reject(cause)
   return {
+    registry,
     view: state,
     position,
     submit: refuse,

@@ -15,8 +15,6 @@ import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { IdentityProvider } from '../../core/identity/identity-provider.ts'
 import { isGoverned } from '../../core/governance/access.ts'
 import { personOf } from '../../core/governance/person.ts'
-import type { Kind } from '../../core/kinds/kind.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
@@ -26,6 +24,7 @@ import type { Closers } from './compose-options.ts'
 import { readIfThere, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
 import { rehearsalScene } from './reads/rehearsal-scene.ts'
+import type { ServerRegistry } from './module.ts'
 
 const ENDED_FILE = 'ended-sessions'
 
@@ -49,8 +48,9 @@ export interface RestOptions {
   /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
   readonly rehearser?: Rehearser
   readonly gossipPreset?: PresetName
-  /** What can be declared; left out: every kind that there is. */
-  readonly kinds?: readonly Kind[]
+  readonly registry: ServerRegistry
+  /** A file that exports the modules' kinds as `KINDS`. Without it, large manifests are parsed on the main thread. */
+  readonly kindsUrl?: URL
   readonly version: string
   readonly clock: Clock
   readonly random: Random
@@ -80,7 +80,7 @@ export interface OpenRest {
  * full. Throws `KONOR_API_INSECURE_BIND`, `KONOR_API_LISTEN_FAILED`.
  */
 export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
-  const { logger, clock, random, kinds = KINDS } = options
+  const { logger, clock, random, registry } = options
   const { insecureHttp = false, environment, publicPath, identity, tracer, rateLimitPerSecond } = options
   const { state, tls, ...served } = parts
   const rehearsals = state && openRehearsals(options, state, parts.control)
@@ -90,7 +90,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
     logger,
     clock,
     random,
-    kinds,
+    kinds: registry.kinds,
     pages: await readPageFiles(),
     ...(rehearsals === undefined ? {} : { rehearsals }),
     options: {
@@ -126,7 +126,7 @@ export function openSessions(
  * The rehearsals of this central: the cluster that they play on is what its journal knows at their beginning.
  */
 function openRehearsals(
-  { rehearser, clock, random, logger, version, gossipPreset: gossip, kinds = KINDS }: RestOptions,
+  { rehearser, clock, random, logger, version, gossipPreset: gossip, registry }: RestOptions,
   leader: Pick<Leader, 'view'>,
   control: Control,
 ): Rehearsals | undefined {
@@ -141,7 +141,7 @@ function openRehearsals(
     callerOf: principal =>
       isGoverned(leader.view) ? personOf(leader.view, principal) : { identity: '', isOperator: true },
     async sceneOf(sources, principal) {
-      const documents = parseManifests(sources, kinds, { deferChecks: true })
+      const documents = parseManifests(sources, registry.kinds, { deferChecks: true })
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] })
       const scene = rehearsalScene(leader.view, documents, diff)
       return gossip === undefined ? scene : { ...scene, topology: { ...scene.topology, gossip } }

@@ -12,7 +12,6 @@ import type { Leader } from '../../core/leader/leader.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { sqliteHistory } from '../../journal/sqlite-history.ts'
 import { SqliteJournal } from '../../journal/sqlite-journal.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { hasRoom } from '../../journal/sqlite/has-room.ts'
 import { WAL_PREALLOCATED_BYTES } from '../../journal/sqlite/write-ahead-log.ts'
 import { openStillDoor } from '../../journal/sqlite/still-door.ts'
@@ -37,12 +36,11 @@ import { checkAskers, type CheckSettings } from './open-checks.ts'
 import { openRest, openSessions, type RestOptions } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
 import { openRingFile, RING_FILE } from './keys/ring-file.ts'
-import { createThreadReader } from './writes/read-in-thread.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
-import { createSourceDisk } from '../../sources/source-disk.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
+import { threadReaderOption } from './writes/read-in-thread.ts'
 
 export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
@@ -123,7 +121,7 @@ async function open(
   closers: Closers,
   close: () => Promise<void>,
 ): Promise<RunningCentral> {
-  const { dataDir, advertise, keepHistoryMs, clock, random, logger, faults, version, kinds = KINDS } = options
+  const { dataDir, advertise, keepHistoryMs, clock, random, logger, faults, version, registry } = options
   const { journal, isNew } = await openJournal(options, closers)
   const metrics = createMetrics(version)
   const addresses = await gossipAddresses(options.gossip, advertise)
@@ -143,10 +141,10 @@ async function open(
       link: options.link,
       ...(advertise === undefined ? {} : { advertise }),
       version,
-      kinds,
-      ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      registry,
+      ...threadReaderOption(options),
       evaluator: openSandbox(clock, closers),
-      sourceDisk: createSourceDisk(dataDir),
+      dataDir,
       clock,
       random,
       logger,
@@ -169,7 +167,7 @@ async function open(
   )
   writes.follow(leader)
   closers.push(keepUp(journal, options))
-  feedMetrics(metrics, leader, links)
+  feedMetrics(metrics, registry, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
   const rest = { control, metrics, sessions, tls, state: leader }
   const { url: httpUrl } = await openRest(

@@ -13,7 +13,6 @@ import { awaitJetStream } from '../../journal/jetstream/open-jetstream.ts'
 import type { JetStreamLogService } from '../../journal/jetstream/jetstream-log-service.ts'
 import type { NatsAddress } from '../../journal/jetstream/nats-address.ts'
 import type { StreamJournal } from '../../journal/stream/stream-journal.ts'
-import { KINDS } from '../../core/kinds/kinds.ts'
 import { createTcpTransport } from '../../network/links/tcp-link.ts'
 import type { KeyRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
@@ -26,7 +25,6 @@ import { readArrival } from './history/arrival-file.ts'
 import { startUpkeep } from './operations/journal-upkeep.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
-import { createThreadReader } from './writes/read-in-thread.ts'
 import { openSharedRing } from './keys/ring-file.ts'
 import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
@@ -51,8 +49,8 @@ import { type CentralOptions, refuseUnreachable, type RunningCentral } from './s
 import { warnOfLost } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
-import { createSourceDisk } from '../../sources/source-disk.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
+import { threadReaderOption } from './writes/read-in-thread.ts'
 
 /** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
 const BIRTH_POLL_MS = 50
@@ -256,7 +254,6 @@ class SharedCentral {
 
   async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
     const { advertise, clock, gossipPreset: preset = 'lan' } = this.#options
-    const { kinds = KINDS } = this.#options
     const { keys, ring, journal, closers } = this.#parts
     return composeReplica({
       ...this.#options,
@@ -266,9 +263,8 @@ class SharedCentral {
       keys,
       ring,
       apiKey: await this.#adminKey.read(),
-      ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      ...threadReaderOption(this.#options),
       evaluator: openSandbox(clock, closers),
-      sourceDisk: createSourceDisk(this.#options.dataDir),
       transport: relay.lending(createTcpTransport()),
       link: relay.address,
       ...(advertise === undefined ? {} : { advertise }),

@@ -90,6 +90,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   // The leader before may have added a key, and what it replaced must seal nothing new.
   seals.ring.refresh()
   const leader = createLeader({
+    registry: options.registry,
     kernel,
     journal,
     clock: isLooking ? standingStill(clock) : clock,

@@ -6,7 +6,7 @@ import {
   factsInput,
   recordProgress,
   recordResolution,
-} from '../../../runtime/server/central/deployments/record-progress.ts'
+} from '../../../runtime/platform/deployments/controllers/record-progress.ts'
 import { startCheckpointer } from '../../../runtime/server/central/operations/journal-upkeep.ts'
 import { TestEngine } from '../../../runtime/core/leader/engine.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'

@@ -4,6 +4,7 @@ import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
+import { REGISTRY } from '../../../runtime/modules.ts'
 
 // weighed-central DIR HTTP LINK: what `konor up` runs. A line `weigh` on its standard input has it collect its garbage
 // (under --expose-gc) and write what memory it then has as one line of JSON.
@@ -19,6 +20,7 @@ createInterface({ input: process.stdin }).on('line', line => {
 
 const [, , dataDir = '', http = '', link = ''] = process.argv
 await startCentral({
+  registry: REGISTRY,
   dataDir,
   http,
   link,

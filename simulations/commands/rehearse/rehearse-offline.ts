@@ -1,5 +1,4 @@
 import { availableParallelism } from 'node:os'
-import { KINDS } from '../../../runtime/core/kinds/kinds.ts'
 import { parseManifests } from '../../../runtime/core/manifest/parse-manifests.ts'
 import { offlineTopology } from '../../../runtime/core/rehearsals/offline-topology.ts'
 import type { RehearsalOutcome } from '../../../runtime/core/rehearsals/rehearsal-outcome.ts'
@@ -16,6 +15,7 @@ import { readManifests } from '../../../runtime/cli/manifest-files.ts'
 import { programVersion } from '../../../runtime/cli/program-version.ts'
 import type { RehearseWish } from './rehearse-flags.ts'
 import { createWorkerRehearser } from './worker-rehearser.ts'
+import { KINDS } from '../../../runtime/kinds.ts'
 
 export interface OfflinePlay {
   /** Ends it early: the report is then of the seeds that were played so far. */

@@ -1,7 +1,7 @@
-import { CLUSTER, nodeAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import type { Route } from '../../kernel/input.ts'
-import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { notFound } from './refusals.ts'
 
 /**
@@ -31,32 +31,6 @@ export interface RevealBody {
 export const revealRoute: Route = (_, input) => {
   const { path, keys } = input.body as unknown as RevealBody
   const audit = { action: 'config.reveal', resource: configSetAddress(path), detail: { keys: [...keys] } }
-  return { audit, instructions: [], reply: null }
-}
-
-/** A caller reads a deployment's engine state. No actor changes: the record exists for the audit. */
-export const pullStateRoute: Route = (view, input) => {
-  const { path } = input.body as { readonly path: string }
-  const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }
-  if (view.get(stackAddress(path)) === undefined) return notFound('deployment', path, audit)
-  return { audit, instructions: [], reply: null }
-}
-
-export interface PreviewBody {
-  readonly path: string
-  readonly offer: string
-  /** The digest of the offer's content. */
-  readonly digest: string
-  /** False when that content came with the preview and is no version of the offer. */
-  readonly declared: boolean
-  /** The runner. */
-  readonly node: string
-}
-
-/** A runner is about to run an engine for a preview. No actor changes: the record exists for the audit. */
-export const previewRoute: Route = (_, input) => {
-  const { path, ...detail } = input.body as unknown as PreviewBody
-  const audit = { action: 'deployment.preview', resource: stackAddress(path), detail }
   return { audit, instructions: [], reply: null }
 }
 

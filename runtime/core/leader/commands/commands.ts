@@ -12,16 +12,13 @@ import {
   checkNamedGroup,
   checkNewToken,
   checkNode,
-  checkPreview,
   checkReveal,
-  checkSteerDeployment,
   checkTokenRevocation,
-  checkUpgrade,
 } from './steering-rights.ts'
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
 import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
-import { previewRoute, pullStateRoute, revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
+import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
   announceRoute,
   barrierRoute,
@@ -34,7 +31,6 @@ import {
   thawRoute,
   timerRoute,
 } from './cluster.ts'
-import { declareRoute } from './declare.ts'
 import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
 import { forgetRoute } from './ephemeral.ts'
 import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
@@ -51,35 +47,37 @@ import {
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
 import { requestRoute } from './requests.ts'
 import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
-import { syncRoute } from './sources.ts'
-import { stackFactsRoute, steerStackRoute } from './stacks.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
-import { steerUpgradeRoute, upgradeStepRoute } from './upgrades.ts'
+import type { FoldHooks } from '../module.ts'
+import { declareCommand } from './declare.ts'
 
 /** Who may send a command: a person with write access, an agent, or the leader itself. */
 export type Command =
-  | { readonly scope: 'admin'; readonly authorize: AccessRule; readonly apply: Route }
+  | {
+      readonly scope: 'admin'
+      readonly authorize: AccessRule
+      readonly apply: Route
+      /** A control command stops or rolls back work. The leader accepts it even when its queue is full. */
+      readonly isControl?: true
+    }
   | { readonly scope: 'node' | 'system'; readonly apply: Route }
 
-export const COMMANDS = {
+const COMMANDS = {
   announce: { scope: 'admin', authorize: operatorsOnly, apply: announceRoute },
   'allow-person': { scope: 'admin', authorize: operatorsOnly, apply: allowPersonRoute },
   barrier: { scope: 'admin', authorize: changesNothing, apply: barrierRoute },
-  cancel: { scope: 'admin', authorize: checkCancel, apply: cancelRoute },
-  control: { scope: 'admin', authorize: checkNamedGroup, apply: controlRoute },
+  cancel: { scope: 'admin', authorize: checkCancel, apply: cancelRoute, isControl: true },
+  control: { scope: 'admin', authorize: checkNamedGroup, apply: controlRoute, isControl: true },
   'create-key': { scope: 'admin', authorize: operatorsOnly, apply: createKeyRoute },
   'create-token': { scope: 'admin', authorize: checkNewToken, apply: createTokenRoute },
-  declare: { scope: 'admin', authorize: checkDeclared, apply: declareRoute },
   'delete-group': { scope: 'admin', authorize: checkGroupDeletion, apply: deleteGroupRoute },
   'delete-policy': { scope: 'admin', authorize: checkPolicyDeletion, apply: deletePolicyRoute },
   'drain-node': { scope: 'admin', authorize: checkNode, apply: drainNodeRoute },
   'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessRoute },
-  freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeRoute },
+  freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeRoute, isControl: true },
   'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverRoute },
-  preview: { scope: 'admin', authorize: checkPreview, apply: previewRoute },
   // `whyNotStep` decides. Its refusal is audited under the request.
   propose: { scope: 'admin', authorize: checkedByRoute, apply: requestRoute },
-  'pull-state': { scope: 'admin', authorize: checkReveal, apply: pullStateRoute },
   'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeRoute },
   reveal: { scope: 'admin', authorize: checkReveal, apply: revealRoute },
   'revoke-key': { scope: 'admin', authorize: operatorsOnly, apply: revokeKeyRoute },
@@ -91,10 +89,8 @@ export const COMMANDS = {
   'rotate-keyring': { scope: 'admin', authorize: operatorsOnly, apply: rotateKeyringRoute },
   'seal-key': { scope: 'admin', authorize: operatorsOnly, apply: sealKeyRoute },
   'steer-app': { scope: 'admin', authorize: checkNode, apply: steerAppRoute },
-  'steer-stack': { scope: 'admin', authorize: checkSteerDeployment, apply: steerStackRoute },
-  'steer-upgrade': { scope: 'admin', authorize: checkUpgrade, apply: steerUpgradeRoute },
   'test-alerts': { scope: 'admin', authorize: operatorsOnly, apply: testAlertsRoute },
-  thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawRoute },
+  thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawRoute, isControl: true },
   'undrain-node': { scope: 'admin', authorize: checkNode, apply: undrainNodeRoute },
 
   hello: { scope: 'node', apply: helloRoute },
@@ -113,13 +109,19 @@ export const COMMANDS = {
   liveness: { scope: 'system', apply: livenessRoute },
   meet: { scope: 'system', apply: meetRoute },
   receiver: { scope: 'system', apply: receiverRoute },
-  'stack-facts': { scope: 'system', apply: stackFactsRoute },
-  sync: { scope: 'system', apply: syncRoute },
   timer: { scope: 'system', apply: timerRoute },
-  'upgrade-step': { scope: 'system', apply: upgradeStepRoute },
 } as const satisfies Readonly<Record<string, Command>>
 
-export type CommandName = keyof typeof COMMANDS
+export type CommandName = keyof typeof COMMANDS | 'declare'
+
+export function coreCommands(hooks: readonly FoldHooks[]): Readonly<Record<CommandName, Command>> {
+  const declare: Command = {
+    scope: 'admin',
+    authorize: (view, person, body, foldVersion) => checkDeclared(hooks, view, person, body, foldVersion),
+    apply: declareCommand(hooks),
+  }
+  return { ...COMMANDS, declare }
+}
 
 /** A barrier only proves that this central still leads. */
 function changesNothing(): undefined {

@@ -5,7 +5,6 @@ import {
   jobAddress,
   lockAddress,
   policyAddress,
-  stackAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
@@ -21,7 +20,6 @@ import {
   type DeclareBody,
   declareDocument,
   type DocumentChange,
-  type PlacedOrder,
   type PolicyChange,
   replacedJobs,
   rollingGroups,
@@ -37,11 +35,11 @@ import {
   refuseOnlyNamespace,
   refuseOwningNamespace,
 } from './in-use.ts'
-import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
 import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
-import { releaseDocuments } from './sources.ts'
+import type { FoldHooks } from '../module.ts'
+import { firstOf } from './role-checks.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
 export const JOBS_OPEN_MAX = 10_000
@@ -50,10 +48,54 @@ export const JOBS_OPEN_MAX = 10_000
  * Declares atomically and accepts the job, in one record: every base must still hold, or nothing happens. So
  * two racing writes cannot both pass, and reading a path gives the new head as soon as the job is accepted.
  */
-export const declareRoute: Route = (view, input, at, position) => {
-  const body = input.body as unknown as DeclareBody
+export function declareCommand(hooks: readonly FoldHooks[]): Route {
+  return (view, input, at, position) => {
+    const body = input.body as unknown as DeclareBody
+    const { documents = [] } = body
+    const audit = auditOf(body)
+    const settled = settledBefore(view, input, position)
+    if (settled !== undefined) return settled
+    const refused =
+      whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
+      movedBase(view, body, audit) ??
+      stillUsed(view, body, audit, position.foldVersion) ??
+      refuseOwningNamespace(view, documents, audit) ??
+      admit(hooks, view, input.by, body, audit) ??
+      tooMany(view, audit)
+    if (refused !== undefined) return refused
+    const moves = movesOf(view, body.groups)
+    const unmoved = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
+    if (unmoved !== undefined) return { refuse: unmoved, audit }
+    return {
+      audit,
+      reply: { job: body.job.id },
+      instructions: [
+        ...body.policies.map(policy => declarePolicy(view, policy, input.by)),
+        ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
+        ...hooks.flatMap(hook => hook.afterDocuments?.(view, body) ?? []),
+        ...body.sets.map(change =>
+          declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
+        ),
+        ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
+        ...recordClaims(view, input.by, body.groups, position.foldVersion),
+        ...moveNodes(view, moves),
+        ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
+        ...remember(view, input, position, { job: body.job.id }),
+        ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
+          ? replace(view, body)
+          : []),
+        ...(body.supersede === true ? takeBack(view, body.job) : []),
+        ...tellOpenRequests(view, body, input.by),
+        ...acceptJob(view, body.job),
+        ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
+      ],
+    }
+  }
+}
+
+function auditOf(body: DeclareBody): Audit {
   const { documents = [] } = body
-  const audit: Audit = {
+  return {
     action: body.action,
     resource: resourceOf(body),
     detail: {
@@ -78,51 +120,17 @@ export const declareRoute: Route = (view, input, at, position) => {
       ...(body.request === undefined ? {} : { request: body.request }),
     },
   }
-  const settled = settledBefore(view, input, position)
-  if (settled !== undefined) return settled
-  const refused =
-    whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
-    movedBase(view, body, audit) ??
-    stillUsed(view, body, audit, position.foldVersion) ??
-    refuseOwningNamespace(view, documents, audit) ??
-    overQuota(view, input.by, body, audit) ??
-    tooMany(view, audit)
-  if (refused !== undefined) return refused
-  const moves = movesOf(view, body.groups)
-  const unmoved = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
-  if (unmoved !== undefined) return { refuse: unmoved, audit }
-  return {
-    audit,
-    reply: { job: body.job.id },
-    instructions: [
-      ...body.policies.map(policy => declarePolicy(view, policy, input.by)),
-      ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
-      ...releaseDocuments(view, body),
-      ...body.sets.map(change =>
-        declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
-      ),
-      ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
-      ...recordClaims(view, input.by, body.groups, position.foldVersion),
-      ...moveNodes(view, moves),
-      ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
-      ...remember(view, input, position, { job: body.job.id }),
-      ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
-        ? replace(view, body)
-        : []),
-      ...(body.supersede === true ? takeBack(view, body.job) : []),
-      ...tellOpenRequests(view, body, input.by),
-      ...acceptJob(view, body.job),
-      ...(body.orders ?? []).map(placed => placeOrder(view, placed)),
-    ],
-  }
 }
 
-function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
-  const address = stackAddress(path)
-  const given = order as unknown as CborValue
-  return view.get(address) === undefined
-    ? spawn(address, { path, order: given })
-    : tell(address, { type: 'ORDER', order: given })
+function admit(
+  hooks: readonly FoldHooks[],
+  view: StateView,
+  by: string,
+  body: DeclareBody,
+  audit: Audit,
+): Routed | undefined {
+  const refusal = firstOf(hooks, hook => hook.admit?.(view, by, body))
+  return refusal && { refuse: refusal, audit }
 }
 
 /** What waits for its turn, and would only bring values that this job declares anew, is over. */

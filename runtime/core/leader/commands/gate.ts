@@ -5,22 +5,26 @@ import { isGoverned, ownerOf } from '../../governance/access.ts'
 import { isPerson, personOf } from '../../governance/person.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { type Command, COMMANDS } from './commands.ts'
+import { type Command } from './commands.ts'
 import { operatorsOnly } from './role-checks.ts'
+
+export interface RegisteredState {
+  readonly view: StateView
+  readonly registry: { readonly commands: ReadonlyMap<string, Command> }
+}
 
 /**
  * Applies the access rule of a command to the person who sent it. Undefined means allowed. A cluster that never had a
  * Namespace has no roles, unless its access mode asks for them.
  */
 export function gate(
-  view: StateView,
+  { view, registry }: RegisteredState,
   { route, by, body }: Input,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
   const isOwnedSource = kindOf(by as Address) === 'source' && ownerOf(view, by as Address) !== undefined
   if (!isGoverned(view) || !(isPerson(by) || isOwnedSource)) return undefined
-  const commands: Readonly<Partial<Record<string, Command>>> = COMMANDS
-  const command = commands[route]
+  const command = registry.commands.get(route)
   // A Source records what it found with a command of the leader's.
   if (isOwnedSource && route === 'sync') return undefined
   const rule = command?.scope === 'admin' ? command.authorize : operatorsOnly

@@ -2,7 +2,6 @@
 
 import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
 import { type Person, personOf } from '../../governance/person.ts'
@@ -68,38 +67,15 @@ export function checkOffer(view: StateView, person: Person, name: string): Refus
   })
 }
 
-/** A Check judges the rollouts of every policy that names it, so one without an owner is for operators. */
-export function checkCheckOrOffer(
+/** Authorizes a change to a document that a Namespace can own. `unowned` decides if the document has no owner. */
+export function checkOwnedDocument(
   view: StateView,
   person: Person,
   { kind, name, declare }: DocumentChange,
+  unowned: () => Refused,
 ): Refused {
   const address = documentAddress(kind, name)
   const isNew = contextAt(view, address)?.head.deleted !== false
   if (isNew && declare?.namespace !== undefined) return checkNewOwner(view, person, declare.namespace)
-  const refusal =
-    kind === 'offer'
-      ? checkOffer(view, person, name)
-      : checkOwner(view, person, address, () => operatorsOnly(view, person))
-  return refusal ?? checkNewOwner(view, person, declare?.namespace)
-}
-
-/**
- * A Source reads files of central, and acts as an admin of its owner. So those admins may delete it and change its
- * branch and interval, but not its location.
- */
-export function ownsSourceChange(
-  view: StateView,
-  person: Person,
-  { name, declare }: DocumentChange,
-): boolean {
-  const address = documentAddress('source', name)
-  const owner = ownerOf(view, address)
-  if (owner === undefined || checkPaths(view, person, [owner], 'admin') !== undefined) return false
-  const place = (spec: NonNullable<DocumentChange['declare']>['spec']): string =>
-    digestOf({ ...spec, branch: null, interval: null })
-  return (
-    declare === null ||
-    (declare.namespace === owner && place(declare.spec) === place(contextAt(view, address)?.spec ?? {}))
-  )
+  return checkOwner(view, person, address, unowned) ?? checkNewOwner(view, person, declare?.namespace)
 }

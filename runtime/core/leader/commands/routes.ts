@@ -3,20 +3,28 @@ import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.t
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal, Stamp } from '../../../../actors/vocabulary/instruction.ts'
 import type { Input, Route } from '../../kernel/input.ts'
-import type { Position, StateView } from '../../kernel/kernel-state.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import { whyNotCaller } from './caller-status.ts'
-import { type Command, COMMANDS } from './commands.ts'
+import { type Command } from './commands.ts'
 import { gate } from './gate.ts'
-import { checkSources } from './sources.ts'
+import type { FoldHooks } from '../module.ts'
+import { firstOf } from './role-checks.ts'
 
-/** The commands as the kernel runs them: each one is authorized before it is applied. */
-export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
-  Object.entries(COMMANDS).map(([name, command]) => [name, authorized(command)]),
-)
+type Commands = ReadonlyMap<string, Command>
 
-function authorized(command: Command): Route {
+/** Wraps each command so that it is authorized before it is applied. */
+export function authorizedHandlers(commands: Commands, hooks: readonly FoldHooks[]): Record<string, Route> {
+  return Object.fromEntries(
+    [...commands].map(([name, command]) => [name, authorized(command, commands, hooks)]),
+  )
+}
+
+function authorized(command: Command, commands: Commands, hooks: readonly FoldHooks[]): Route {
   return (view, input, at, position) => {
-    const denied = authorize(command, view, input, at, position)
+    const denied =
+      checkCaller(command, view, input, at) ??
+      gate({ view, registry: { commands } }, input, position.foldVersion) ??
+      firstOf(hooks, hook => hook.authorize?.(view, input))
     if (denied === undefined) return command.apply(view, input, at, position)
     const resource = position.foldVersion < SINCE.auditNamesRefused ? CLUSTER : subjectOf(input)
     return { refuse: denied, audit: { action: input.route, resource, detail: { denied: true } } }
@@ -35,19 +43,18 @@ function subjectOf({ body }: Input): string {
 }
 
 /** Runs inside the fold, so no other write can come between the check and the change. Undefined means allowed. */
-function authorize(
+function checkCaller(
   { scope: needed }: Command,
   view: StateView,
   input: Input,
   at: Stamp,
-  { foldVersion }: Pick<Position, 'foldVersion'>,
 ): InputRefusal | undefined {
   const why = whyNotCaller(view, input.by, at.wallMs)
   if (why !== undefined) {
     const message = `${input.by} ${why}: nothing was changed`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed, route: input.route } }
   }
-  if (input.scopes.includes(needed)) return gate(view, input, foldVersion) ?? checkSources(view, input)
+  if (input.scopes.includes(needed)) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
     message: `${input.by} lacks the scope ${needed} that ${input.route} needs`,

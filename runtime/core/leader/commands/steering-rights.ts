@@ -1,6 +1,5 @@
 // Access rules for commands that act on what exists: rollouts, jobs, nodes, tokens and deployments.
 
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { jobAddress, nodeAddress, tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import type { TokenContext } from '../../../../actors/token/chart.ts'
@@ -12,11 +11,7 @@ import { boundTo, checkOwnsMachines } from './machine-rights.ts'
 import { checkEditor, checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
 
 import { checkDeletionApproved } from './approvals.ts'
-import { checkOffer } from './owner-rights.ts'
-import { isStrict, ownerOf } from '../../governance/access.ts'
-import { checkOutputs } from './approvals.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { isStrict } from '../../governance/access.ts'
 
 type Refused = InputRefusal | undefined
 
@@ -46,34 +41,6 @@ export function checkCancel(view: StateView, person: Person, { job }: { readonly
 
 export function checkReveal(view: StateView, person: Person, { path }: { readonly path: string }): Refused {
   return checkPaths(view, person, [path])
-}
-
-export function checkSteerDeployment(
-  view: StateView,
-  person: Person,
-  { path, action }: { readonly path: string; readonly action: string },
-  foldVersion: number,
-): Refused {
-  if (action === 'abort') return checkEditor(view, person, path)
-  const order = contextAt(view, stackAddress(path))?.order ?? null
-  const isExempt = order === null || person.isOperator || foldVersion < SINCE.outputsNeedOperator
-  return checkPaths(view, person, [path]) ?? (isExempt ? undefined : checkOutputs(view, { path, order }))
-}
-
-export function checkUpgrade(
-  view: StateView,
-  person: Person,
-  { offer }: { readonly offer: string },
-): Refused {
-  const refusal = checkOffer(view, person, offer)
-  if (ownerOf(view, addressNamed('offer', offer)) !== undefined) return refusal
-  const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
-  const who =
-    typeof owner === 'string'
-      ? `its owner, team ${owner}`
-      : 'the root key or an operator, because it has no owner'
-  const message = `${person.principal} may not control the upgrades of ${offer}: this requires ${who}`
-  return refusal && { ...refusal, message }
 }
 
 export function checkNewToken(
@@ -115,9 +82,4 @@ export function checkNode(view: StateView, person: Person, { node }: { readonly 
 export function checkEveryGroup(view: StateView, person: Person): Refused {
   if (isStrict(view)) return operatorsOnly(view, person)
   return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
-}
-
-/** The dry run before it has authorized the whole order. This rule covers a role that was removed since. */
-export function checkPreview(view: StateView, person: Person, { path }: { readonly path: string }) {
-  return checkEditor(view, person, path)
 }

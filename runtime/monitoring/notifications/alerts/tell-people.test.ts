@@ -4,7 +4,6 @@ import { ADMIN, declare, SYSTEM, TestEngine } from '../../../core/leader/engine.
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { startStepRunner } from '../../../core/leader/step-runner.ts'
 import { MemoryJournal } from '../../../journal/memory-journal.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { noFaults } from '../../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
@@ -16,6 +15,7 @@ import type { DeliveryAnswer, PostDelivery } from '../../../lib/webhook/delivery
 import { webhookOf } from '../../../lib/webhook/webhook.ts'
 import { REFUSAL_PAUSE_MS } from './bulletin-step.ts'
 import { parseReceivers } from './receivers.ts'
+import { KINDS } from '../../../kinds.ts'
 
 const KEY = 'k'.repeat(32)
 const RECEIVERS = parseReceivers(

@@ -22,7 +22,7 @@ export function kindRoutes(app: FastifyInstance, context: ApiContext): void {
 function routesOf(
   app: FastifyInstance,
   context: ApiContext,
-  { kind, singular, plural: tag }: Kind,
+  { kind, singular, plural: tag, actions = [] }: Kind,
   { list, one, summaries }: KindRoutes<unknown>,
 ): void {
   const { control } = context
@@ -51,6 +51,14 @@ function routesOf(
   app.get<ByName>(`${url}/:name`, { schema: oneSchema }, async (request, reply) =>
     one(await readsAt(context, request, reply), request.params.name),
   )
+
+  for (const { name: action, summary, command } of actions) {
+    const schema = routeSchema({ access: 'command', tag, summary, params, answers: { 200: ref(kind) } })
+    app.post<ByName>(`${url}/:name/${action}`, { schema }, async request => {
+      await control.runAction(command, request.params.name, callerOf(request))
+      return one(control, request.params.name)
+    })
+  }
 
   const removeSchema = routeSchema({
     access: 'command',

@@ -19,8 +19,8 @@ import { readerOf } from '../consistency.ts'
 import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
-import { fileModeSchema } from '../../../core/kinds/offer/offer.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
+import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 
 interface ApplyQuery {
   readonly dryRun?: boolean

@@ -1,4 +1,4 @@
-import { enginePreview } from '../../../core/kinds/deployment/components.ts'
+import { enginePreview } from '../../../core/contract/deployment-schemas.ts'
 import {
   nodeLabels,
   processFields,

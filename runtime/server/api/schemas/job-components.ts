@@ -1,4 +1,4 @@
-import { deploymentOutcome } from '../../../core/kinds/deployment/components.ts'
+import { deploymentOutcome } from '../../../core/contract/deployment-schemas.ts'
 import {
   array,
   boolean,

@@ -26,6 +26,7 @@ export function answerWhenLost(leader: SealingLeader, { isLost, clock }: LostLog
     else if (waiting.size > 0) cancel = clock.startTimer(LOOK_EVERY_MS, look)
   }
   return {
+    registry: leader.registry,
     seals: leader.seals,
     evaluator: leader.evaluator,
     get view() {

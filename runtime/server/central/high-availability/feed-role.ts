@@ -38,7 +38,7 @@ export function feedRole(
       return stop
     },
   }
-  feedMetrics(own, composed.leader, composed.links)
+  feedMetrics(own, composed.registry, composed.leader, composed.links)
   if (composed.gossip !== undefined) feedGossipMetrics(own, composed.leader, composed.links, composed.gossip)
   return () => {
     for (const stop of stops) stop()

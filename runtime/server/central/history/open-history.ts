@@ -83,6 +83,7 @@ async function stepBack(leader: Leadership['leader'], alert: AlertWords): Promis
 function refusing(leader: Leadership['leader'], refusal: KonorError): Parameters<typeof followerControl>[0] {
   const refuse = () => Promise.reject(refusal)
   return {
+    registry: leader.registry,
     view: leader.view,
     get position() {
       return leader.position

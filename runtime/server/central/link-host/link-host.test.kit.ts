@@ -16,6 +16,7 @@ import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { leadingGate } from '../history/leading-gate.ts'
 import { createLinkHost, type LinkHost } from './agent-links.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 /** Enough turns of the event loop for everything that waits for no timer to come to rest. */
 const TURNS_TO_REST = 30
@@ -63,6 +64,7 @@ export class TestHost {
     const { leader } = engine
     const host = await createLinkHost({
       leader: {
+        registry: REGISTRY,
         get view() {
           return leader.view
         },

@@ -4,6 +4,7 @@ import { declare } from '../../../core/leader/engine.test.kit.ts'
 import { feedMetrics } from './feed-metrics.ts'
 import { absenceInput } from '../link-host/inputs.ts'
 import { TestHost } from '../link-host/link-host.test.kit.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 test('a node that crashed counts as offline until its group does without it', async t => {
   const world = await TestHost.start()
@@ -12,7 +13,7 @@ test('a node that crashed counts as offline until its group does without it', as
   await world.join('a', 'web')
   await world.join('b', 'web')
   const metrics = createMetrics('test')
-  feedMetrics(metrics, engine.leader, world.host)
+  feedMetrics(metrics, REGISTRY, engine.leader, world.host)
   const nodes = async () => (await metrics.text()).match(/(?<=^konor_nodes\{liveness=").*$/gm)
   await engine.liveness('offline', 'b')
   t.deepEqual(await nodes(), ['alive"} 1', 'offline"} 1'])
@@ -27,7 +28,7 @@ test('each node counts once in the time to applied or among the refusals, whatev
   await engine.apply(declare('one'))
   await engine.join('web', 'a', 'b', 'c')
   const metrics = createMetrics('test')
-  feedMetrics(metrics, engine.leader, world.host)
+  feedMetrics(metrics, REGISTRY, engine.leader, world.host)
   await engine.apply(declare('two'))
   engine.clock.advanceBy(250)
   await engine.applied('web', 2, 'a')
@@ -47,7 +48,7 @@ test('each node counts once in the time to applied or among the refusals, whatev
 test('the counters of all job kinds exist before their first event', async t => {
   const world = await TestHost.start()
   const metrics = createMetrics('test')
-  feedMetrics(metrics, world.engine.leader, world.host)
+  feedMetrics(metrics, REGISTRY, world.engine.leader, world.host)
   const text = await metrics.text()
   t.regex(text, /^konor_jobs_total\{kind="deploy",state="failed"\} 0$/m)
   t.regex(text, /^konor_alert_deliveries_total\{outcome="failed"\} 0$/m)

@@ -1,9 +1,7 @@
 import { JOB_KINDS } from '../../../../actors/job/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
-import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-views.ts'
 import type { Appended, Folded, Leader } from '../../../core/leader/leader.ts'
-import { failedLook } from '../../../core/leader/looks.ts'
 import { freezeOf } from '../../../core/leader/lookups.ts'
 import { whyLooking } from '../../../core/leader/own-history.ts'
 import type { Output } from '../../../core/kernel/input.ts'
@@ -13,8 +11,8 @@ import type { LinkHostStats } from '../link-host/link-host-options.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
-import { conditionOf } from '../reads/deployment-reads.ts'
 import { answerMetrics } from './answer-metrics.ts'
+import type { ServerRegistry } from '../module.ts'
 
 /** What one append adds to the metrics of the journal. */
 export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
@@ -25,12 +23,18 @@ export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: A
 }
 
 /** Feeds the metrics from what is folded, and the levels from the state when somebody asks. */
-export function feedMetrics(metrics: Metrics, leader: Leader, links: LinkHost): void {
+export function feedMetrics(
+  metrics: Metrics,
+  { modules }: ServerRegistry,
+  leader: Leader,
+  links: LinkHost,
+): void {
   leader.onFolded(folded => countOutputs(metrics, leader, folded))
   leader.onFolded(answerMetrics(metrics, leader))
   let seen: LinkHostStats = { links: 0, connected: 0, desires: 0, reports: 0, refused: 0, disputed: 0 }
   metrics.onScrape(() => {
     setLevels(metrics, leader)
+    for (const module of modules) module.setGauges?.(metrics, leader.view)
     beginAtZero(metrics, leader)
     const { stats } = links
     metrics.set('konor_links', {}, stats.connected)
@@ -51,12 +55,6 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
   metrics.resetGauge('konor_groups')
   for (const [state, count] of tally(view.list('group').filter(live).map(groupState)))
     metrics.set('konor_groups', { state }, count)
-  const stacks = view.list('stack')
-  const states = tally(stacks.map(record => conditionOf(view, record).state))
-  for (const state of DEPLOYMENT_STATES) metrics.set('konor_deployments', { state }, states.get(state) ?? 0)
-  const failing = stacks.filter(one => failedLook(view, contextOf(one))).length
-  metrics.set('konor_deployments_drift_check_failing', {}, failing)
-  metrics.set('konor_deployments_unlooked', {}, failing)
   metrics.resetGauge('konor_nodes')
   for (const [liveness, count] of tally(
     view

@@ -14,6 +14,7 @@ import { encodeState } from '../../../core/kernel/state-codec.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { startCheckpointer, startUpkeep } from './journal-upkeep.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 const DAY_MS = 86_400_000
 
@@ -70,7 +71,7 @@ test('history beyond what is kept goes, and nothing that the state names', async
   )
   // Not every digest is a blob's: a plan has one of its own, and so does a policy.
   t.true(read.filter(bytes => bytes !== undefined).length > 600)
-  t.true(Buffer.from(state).equals(encodeState((await openKernel(journal)).kernel.state)))
+  t.true(Buffer.from(state).equals(encodeState((await openKernel(REGISTRY, journal)).kernel.state)))
 })
 
 test('a quiet journal has checkpoints to cut it at, and takes none for its age when all of it is kept', async t => {

@@ -7,6 +7,7 @@ import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { actorDetailView } from '../../../core/replay/actor-view.ts'
 import { createActorReads, listActors } from './actor-reads.ts'
 import { PastStates, ReplayRoom, REPLAYS_MAX, SLICE_MS } from './past-states.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 async function rolled(t: ExecutionContext) {
   const engine = await TestEngine.start()
@@ -21,8 +22,8 @@ async function rolled(t: ExecutionContext) {
   await engine.quiet()
   const { leader, journal, clock } = engine
   const reads = {
-    ...createActorReads(leader, journal, new PastStates(journal, clock)),
-    actors: (page: PageRequest, filter: ActorFilter) => listActors(leader.view, [], page, filter),
+    ...createActorReads(leader, journal, new PastStates(REGISTRY, journal, clock)),
+    actors: (page: PageRequest, filter: ActorFilter) => listActors(leader, page, filter),
   }
   return { engine, seq, reads }
 }
@@ -105,7 +106,7 @@ test('replays are a few at a time, rest between slices, and stop when nobody wan
       return () => undefined
     },
   }
-  const room = new ReplayRoom(engine.journal, clock)
+  const room = new ReplayRoom(REGISTRY, engine.journal, clock)
   const running = Array.from({ length: REPLAYS_MAX }, () => room.stateAt(seq))
   await throwsCode(t, 'KONOR_REPLAY_BUSY', room.stateAt(seq))
   for (const replay of await Promise.all(running)) t.is(replay.position.seq, seq)

@@ -4,12 +4,10 @@ import type { ActorAtView, ActorView } from '../../../core/contract/actor-views.
 import type { Control } from '../../../core/contract/control.ts'
 import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { EventView, Page, PageRequest } from '../../../core/contract/views.ts'
-import { charts } from '../../../core/leader/charts.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
-import type { Kind } from '../../../core/kinds/kind.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { actorDetailView, actorState, actorView, shownData } from '../../../core/replay/actor-view.ts'
 import { notFound } from './look-up.ts'
@@ -50,12 +48,14 @@ export function createActorReads(
 
 /** One page of all actors, by address. */
 export function listActors(
-  view: StateView,
-  declared: readonly Kind[],
+  { registry, view }: PositionedState,
   page: PageRequest,
   filter: ActorFilter,
 ): Page<ActorView> {
-  const kinds = new Set([...charts.map(({ kind }) => kind), ...declared.map(({ singular }) => singular)])
+  const kinds = new Set([
+    ...registry.statecharts.map(({ kind }) => kind),
+    ...registry.kinds.map(({ singular }) => singular),
+  ])
   return pageOf(
     { items: matching(view, [...kinds], filter), keyOf: ({ address }) => address, view: actorView },
     page,

@@ -24,6 +24,7 @@ import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { ControlReads } from '../../../core/contract/reads.ts'
 import { createReads } from './create-reads.ts'
 import { TestLeader } from './leader.test.kit.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 export type TestEntries = Readonly<Record<string, CborValue>>
 
@@ -38,7 +39,14 @@ export class TestCluster {
   constructor(leader = new TestLeader()) {
     this.leader = leader
     const { journal, clock } = leader
-    this.reads = createReads({ leader, journal, clock, clusterId: 'c1', version: '1.0.0' })
+    this.reads = createReads({
+      registry: REGISTRY,
+      leader,
+      journal,
+      clock,
+      clusterId: 'c1',
+      version: '1.0.0',
+    })
   }
 
   bootstrap(apiKey = 'secret') {

@@ -6,6 +6,7 @@ import { NODES, PolicyStory } from '../../../core/leader/policies.test.kit.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { createReads } from './create-reads.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 const MINUTE = 61_000
 const WAVES = '{ uses: gradual, with: { waves: [1, 50%, 100%], bake: 1m, failureBudget: 0, MORE } }'
@@ -18,7 +19,7 @@ async function rolling(t: ExecutionContext, policy: string) {
   const clock = new VirtualClock()
   t.teardown(() => engine.stop())
   const readsOf = (journal: Pick<Journal, 'read' | 'head' | 'getCheckpoint'> = engine.journal) =>
-    createReads({ leader, journal, clock, clusterId: 'c1', version: '1' })
+    createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '1' })
   const reads = readsOf()
   await story.publish('two')
   const control = (action: string) =>

@@ -12,8 +12,6 @@ import type { Journal } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { contextAt, contextOf, isDone, type ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
-import type { Kind } from '../../../core/kinds/kind.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { createActorReads } from './actor-reads.ts'
 import { Courses } from './courses.ts'
@@ -37,6 +35,7 @@ import type { TimeReference } from './rollout-view.ts'
 import { stateText } from './look-up.ts'
 import { waitForIndex, WaitingRoom } from './waiting-room.ts'
 import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
+import type { ServerRegistry } from '../module.ts'
 
 export interface ReadsOptions {
   readonly leader: Leader
@@ -46,8 +45,7 @@ export interface ReadsOptions {
   readonly kernel?: Pick<Kernel, 'past'>
   readonly clusterId: string
   readonly version: string
-  /** Whose plain documents are listed among the actors. */
-  readonly kinds?: readonly Kind[]
+  readonly registry: ServerRegistry
   /** Validates entries against their schema. Without it they are validated inline. */
   readonly evaluator?: Evaluator | undefined
   /** What else must hold for this central to be ready: its listeners, its disk. */
@@ -56,16 +54,15 @@ export interface ReadsOptions {
 
 /** The reading half of `Control`: answers from the durable state, and from the journal for history. */
 export function createReads(options: ReadsOptions): ControlReads {
-  const { leader, journal, clock, version, evaluator = INLINE_EVALUATOR } = options
+  const { leader, registry, journal, clock, version, evaluator = INLINE_EVALUATOR } = options
   const feed = new FoldedFeed(leader)
   const room = new WaitingRoom(feed, clock)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const now = (): TimeReference => timeReference(leader, feed, clock)
-  const kinds = options.kinds ?? KINDS
   const wallMs = (): number => clock.wallMs()
-  const shared = { blobs, summaries: new JobSummaries(journal, blobs, clock), kinds, evaluator }
+  const shared = { blobs, summaries: new JobSummaries(journal, blobs, clock), registry, evaluator }
   const present = createStateReads({ ...shared, standing: leader, now, wallMs, version })
-  const past = new PastStates(journal, clock, options.kernel)
+  const past = new PastStates(registry, journal, clock, options.kernel)
   const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
   return {
@@ -73,7 +70,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     ...createKeyReads(leader, clock),
     readerOf: principal => readerOf(leader.view, principal),
     whoAmI: caller => whoView(leader.view, caller),
-    hindrance: (principal, about) => hindranceAt(leader.view, principal, about),
+    hindrance: (principal, about) => hindranceAt(leader, principal, about),
     stepHindrances: (principal, request) => stepHindrances(leader.view, principal, request),
     ...createActorReads(leader, journal, past),
     async at(seq, signal) {
@@ -82,7 +79,7 @@ export function createReads(options: ReadsOptions): ControlReads {
       const { state: view, position } = await past.at(seq, signal)
       const { timeMs } = position
       const then = { timeMs, wallMs: await wallAt(journal, seq) }
-      const standing = { view, position }
+      const standing = { registry, view, position }
       const reads = createStateReads({ ...shared, standing, now: () => then, wallMs: () => then.wallMs })
       return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },

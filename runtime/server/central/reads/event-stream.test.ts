@@ -15,6 +15,7 @@ import { createReads } from './create-reads.ts'
 import { streamEvents } from './event-stream.ts'
 import { FoldedFeed } from './folded-feed.ts'
 import { TestLeader } from './leader.test.kit.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 type Item = EventView | ResetView
 
@@ -37,7 +38,7 @@ class CompactedJournal extends MemoryJournal {
 
 function readsOf(leader: TestLeader) {
   const { journal, clock } = leader
-  return createReads({ leader, journal, clock, clusterId: 'c1', version: '1' })
+  return createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '1' })
 }
 
 /** Folds one record with so many events, after an audit entry when asked. */
@@ -299,7 +300,7 @@ test('a text that is no id is refused before anything is streamed', t => {
 test('the events of a real rollout are the same live and from the journal', async t => {
   const engine = await TestEngine.start()
   const { leader, journal, clock } = engine
-  const reads = createReads({ leader, journal, clock, clusterId: 'c1', version: '1' })
+  const reads = createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '1' })
   const abort = new AbortController()
   const live: string[] = []
   const following = (async () => {

@@ -14,8 +14,7 @@ export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
 
 /** Reads of jobs: those under way and the ended ones that are still readable. */
 export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): JobReads {
-  const viewOf = (record: ActorRecord<'job'>): JobView =>
-    jobView(leader.view, record, leader.position.timeline)
+  const viewOf = (record: ActorRecord<'job'>): JobView => jobView(leader, record)
   return {
     job: (id, keep) => viewOf(jobRecord(leader, id, keep)),
     jobs: (page, filter = {}, keep = () => true) =>
@@ -24,7 +23,7 @@ export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): Jo
           // Ids rise with time: the newest job is the one that people look for.
           items: leader.view
             .list('job')
-            .filter(record => isWanted(leader.view, record, filter) && keep(contextOf(record)))
+            .filter(record => isWanted(leader, record, filter) && keep(contextOf(record)))
             .toReversed(),
           newestFirst: true,
           keyOf: record => contextOf(record).id,
@@ -48,7 +47,7 @@ export function waitForJob(
   id: string,
   timeoutMs: number,
 ): Promise<JobView> {
-  const job = (): JobView => jobView(leader.view, jobRecord(leader, id), leader.position.timeline)
+  const job = (): JobView => jobView(leader, jobRecord(leader, id))
   return room.wait({
     concerns: ({ changed }) => changed.has(jobAddress(id)),
     check: () => (isDone(jobRecord(leader, id)) ? job() : undefined),
@@ -69,12 +68,12 @@ function jobRecord(
 }
 
 function isWanted(
-  view: PositionedState['view'],
+  leader: PositionedState,
   record: ActorRecord<'job'>,
   { state, group }: { readonly state?: string; readonly group?: string },
 ): boolean {
   return (
-    (state === undefined || jobStateOf(view, record) === state) &&
+    (state === undefined || jobStateOf(leader, record) === state) &&
     (group === undefined || groupsOfJob(contextOf(record)).has(group))
   )
 }

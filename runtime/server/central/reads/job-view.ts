@@ -11,11 +11,12 @@ import { groupNamed } from '../../../core/leader/lookups.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { areOrdersHeld, ordersOfJob, ordersText } from './deployment-reads.ts'
 import { stateText } from './look-up.ts'
 import { holderOf, queueWait } from './queue-wait.ts'
 import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import type { ModuleStep } from '../../../core/leader/module.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -27,15 +28,19 @@ const STATES: Readonly<Record<string, JobState>> = {
   cancelled: 'cancelled',
 }
 
-/** A job as readers get it. `timeline` is the present one: it holds every record that the state came from. */
-export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: number): JobView {
+/** A job as readers get it. */
+export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobView {
+  const {
+    view,
+    position: { timeline },
+  } = at
   const job = contextOf(record)
-  const state = jobStateOf(view, record)
+  const state = jobStateOf(at, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
-  const reason = frozen ?? ownReason(view, record, job) ?? wait?.reason
-  const isStill = needsPerson(view, record)
-  const orders = ordersOfJob(view, job)
+  const reason = frozen ?? ownReason(at, record, job) ?? wait?.reason
+  const isStill = needsPerson(at, record)
+  const orders = moduleSteps(at, job)
   return {
     id: job.id,
     kind: job.kind,
@@ -75,26 +80,27 @@ function supersededBy({
 }
 
 /** While a job rolls out, it is paused when one of its groups is. */
-export function jobStateOf(view: StateView, record: ActorRecord<'job'>): JobState {
+export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): JobState {
   if (isIn(record, 'rolling'))
-    return haltedGroups(view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
-  if (isIn(record, 'deploying')) return areOrdersHeld(view, contextOf(record)) ? 'paused' : 'running'
+    return haltedGroups(at.view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
+  if (isIn(record, 'deploying')) return areOrdersHeld(at, contextOf(record)) ? 'paused' : 'running'
   const text = stateText(record)
   const state = STATES[text]
   if (state === undefined) throw new TypeError(`a job in the state ${text} has no view`)
   return state
 }
 
-function ownReason(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
-  if (isIn(record, 'deploying')) return ordersText(view, job)
-  return isIn(record, 'rolling') ? haltText(job, haltedGroups(view, job)) : (job.reason ?? undefined)
+function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
+  if (isIn(record, 'deploying')) return ordersText(at, job)
+  return isIn(record, 'rolling') ? haltText(job, haltedGroups(at.view, job)) : (job.reason ?? undefined)
 }
 
 /** Whether nothing of a job goes on until somebody acts: all that it rolls out waits, or the job that it waits for. */
-function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
+function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
+  const { view } = at
   const job = contextOf(record)
   if (isDone(record)) return false
-  if (isIn(record, 'deploying')) return areOrdersHeld(view, job)
+  if (isIn(record, 'deploying')) return areOrdersHeld(at, job)
   if (frozenJob(view, job) !== undefined) return true
   if (isIn(record, 'rolling')) {
     const open = job.outcomes.filter(({ outcome }) => outcome === 'pending')
@@ -102,7 +108,7 @@ function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
   }
   const ahead = isIn(record, 'locking') ? holderOf(view, job) : undefined
   const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))
-  return holder !== undefined && holder !== record && needsPerson(view, holder)
+  return holder !== undefined && holder !== record && needsPerson(at, holder)
 }
 
 /** The groups that a job is about, whether or not it came to roll them out. */
@@ -247,4 +253,21 @@ function haltText({ groups }: JobContext, halted: readonly HaltedGroup[]): strin
   if (first === undefined) return undefined
   if (groups.length < 2 && halted.length < 2) return first.reason
   return halted.map(({ group, reason }) => (reason === undefined ? group : `${group}: ${reason}`)).join('; ')
+}
+
+function moduleSteps({ registry, view }: PositionedState, job: JobContext): readonly ModuleStep[] {
+  return registry.modules.flatMap(module => module.jobSteps?.(view, job) ?? [])
+}
+
+/** Whether every order of a job that has not ended waits for a person. */
+function areOrdersHeld(at: PositionedState, job: JobContext): boolean {
+  return moduleSteps(at, job).every(({ step }) => step.state !== 'running')
+}
+
+/** What the first few open orders of a job wait for. */
+function ordersText(at: PositionedState, job: JobContext): string {
+  const open = moduleSteps(at, job).flatMap(({ outcome: { path, outcome, reason } }) =>
+    outcome === 'pending' ? `${path} ${reason}` : [],
+  )
+  return [...open.slice(0, 3), ...(open.length > 3 ? [`and ${open.length - 3} more`] : [])].join('; ')
 }

@@ -6,7 +6,6 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Instruction, InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { charts } from '../../../core/leader/charts.ts'
 import type { Folded, Leader, Preparation, Prepared, Recorded } from '../../../core/leader/leader.ts'
 import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
@@ -16,6 +15,7 @@ import { Kernel } from '../../../core/kernel/kernel.ts'
 import { encodeInputs, encodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 /**
  * What an input of the route `do` asks for: the instructions as they are, so that a test tells actors
@@ -43,11 +43,15 @@ const doRoute: Route = (_, input) => {
  * record an input, on a virtual clock.
  */
 export class TestLeader implements Leader {
+  readonly registry = REGISTRY
   readonly seals = new Seals(derivedRing(new Uint8Array(32)))
   readonly clock = new VirtualClock()
   readonly disk: MemoryDisk
   readonly journal: Journal
-  readonly #kernel = new Kernel(createChartRegistry(charts), { do: doRoute, timer: timerDueRoute })
+  readonly #kernel = new Kernel(createChartRegistry(REGISTRY.statecharts), {
+    do: doRoute,
+    timer: timerDueRoute,
+  })
   readonly #listeners = new Set<(folded: Folded) => void>()
   #turn: Promise<unknown> = Promise.resolve()
 
@@ -102,6 +106,7 @@ export class TestLeader implements Leader {
     const before = this.position
     const wallMs = this.clock.wallMs()
     const { input, blobs = [] } = prepare({
+      registry: REGISTRY,
       view: this.view,
       position: before,
       wallMs,

@@ -8,6 +8,8 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
 import { createReads } from './create-reads.ts'
+import { REGISTRY } from '../../../modules.ts'
+import { KINDS } from '../../../kinds.ts'
 
 const ROUTES = [
   'groups',
@@ -33,9 +35,10 @@ test('every read with ?at= answers as it answered then', async t => {
   const engine = await TestEngine.start()
   t.teardown(() => engine.stop())
   const { leader, journal, clock } = engine
-  const reads = createReads({ leader, journal, clock, clusterId: 'c1', version: '0.0.0' })
+  const reads = createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '0.0.0' })
   const principalOf: Control['principalOf'] = () => ({ principal: 'key/test', scopes: ['read'] })
   const api = await createApi({
+    kinds: KINDS,
     control: { ...reads, principalOf } as Control,
     logger: silentLogger,
     clock: nodeClock,

@@ -1,17 +1,16 @@
 import test, { type ExecutionContext } from 'ava'
 import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
-import { routes } from '../../../core/leader/commands/routes.ts'
-import { sharedMachines } from '../../../core/leader/charts.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { Kernel, Trail } from '../../../core/kernel/kernel.ts'
 import { encodeState } from '../../../core/kernel/state-codec.ts'
 import { stateAt } from '../../../core/replay/open-replay.ts'
 import type { ReplayedJournal } from '../../../core/replay/replay.ts'
 import { PAST_STATES_MAX, PAST_WAITING_MAX, PastStates, REPLAYS_MAX } from './past-states.ts'
+import { REGISTRY } from '../../../modules.ts'
 
 /** As a central does, but leaves a state behind every few records. */
 async function follow(journal: ReplayedJournal): Promise<Kernel> {
-  const kernel = new Kernel(sharedMachines(), routes, new Trail(40, 400))
+  const kernel = REGISTRY.createKernel(new Trail(40, 400))
   for await (const record of journal.read(1, (await journal.head()).seq)) kernel.replay(record)
   return kernel
 }
@@ -33,7 +32,7 @@ async function watched(t: ExecutionContext) {
     },
   }
   return {
-    past: new PastStates(reading, clock),
+    past: new PastStates(REGISTRY, reading, clock),
     reading,
     clock,
     journal,
@@ -61,7 +60,8 @@ test('a slider that goes back and forth sees what a replay from the start gives'
   const seqs = Array.from({ length: last }, (_, index) => last - index)
   for (const seq of [...seqs, ...seqs.slice(0, 2 * PAST_STATES_MAX).toReversed()]) {
     const { state } = await past.at(seq)
-    if (seq % 7 === 0) t.deepEqual(encodeState(state), encodeState((await stateAt(journal, seq)).state))
+    if (seq % 7 === 0)
+      t.deepEqual(encodeState(state), encodeState((await stateAt(REGISTRY, journal, seq)).state))
   }
   t.true(begun.filter(from => from === 1).length < last / 10, 'few of them from the start')
 })
@@ -69,11 +69,11 @@ test('a slider that goes back and forth sees what a replay from the start gives'
 test('the first look back goes on from a state that central left on its way, and sees what a replay gives', async t => {
   const { reading, clock, journal, begun, last } = await watched(t)
   const kernel = await follow(journal)
-  const past = new PastStates(reading, clock, kernel)
+  const past = new PastStates(REGISTRY, reading, clock, kernel)
   const seq = last - 30
   const { state } = await past.at(seq)
   t.true((begun[0] ?? 0) > seq - 40, `it began to read at ${begun[0]}`)
-  t.deepEqual(encodeState(state), encodeState((await stateAt(journal, seq)).state))
+  t.deepEqual(encodeState(state), encodeState((await stateAt(REGISTRY, journal, seq)).state))
   t.is(kernel.past(1), undefined, 'a trail goes back so far and no further')
   t.is(kernel.position.seq, last)
   await past.at(1)

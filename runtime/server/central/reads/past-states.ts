@@ -3,6 +3,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import { type Pace, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
+import { Registry } from '../../../core/leader/registry.ts'
 
 /** States that are kept. They share what did not change between them. */
 export const PAST_STATES_MAX = 16
@@ -35,10 +36,10 @@ export class PastStates {
   readonly #present: Pick<Kernel, 'past'> | undefined
 
   /** `present`: a kernel that goes on with the journal, and knows states that it has left. */
-  constructor(journal: ReplayedJournal, clock: Clock, present?: Pick<Kernel, 'past'>) {
+  constructor(registry: Registry, journal: ReplayedJournal, clock: Clock, present?: Pick<Kernel, 'past'>) {
     this.#journal = journal
     this.#present = present
-    this.#room = new ReplayRoom(journal, clock)
+    this.#room = new ReplayRoom(registry, journal, clock)
   }
 
   /**
@@ -160,11 +161,13 @@ export interface ReplayWish {
  * stalls appends and links nor takes more than half of the processor.
  */
 export class ReplayRoom {
+  readonly #registry: Registry
   readonly #journal: ReplayedJournal
   readonly #clock: Clock
   #underWay = 0
 
-  constructor(journal: ReplayedJournal, clock: Clock) {
+  constructor(registry: Registry, journal: ReplayedJournal, clock: Clock) {
+    this.#registry = registry
     this.#journal = journal
     this.#clock = clock
   }
@@ -181,7 +184,8 @@ export class ReplayRoom {
       await refuseBeyondHead(this.#journal, seq)
       const pace = slicedPace(this.#clock, signal)
       const replay =
-        from?.fork(pace) ?? (await openReplay(this.#journal, seq, { recordsMax: REPLAY_RECORDS_MAX, pace }))
+        from?.fork(pace) ??
+        (await openReplay(this.#registry, this.#journal, seq, { recordsMax: REPLAY_RECORDS_MAX, pace }))
       for await (const step of replay.steps(seq)) if (step.record.seq < seq) onStep?.(replay)
       return replay
     } finally {

@@ -100,12 +100,13 @@ function withoutOrigin({ from: _from, ...change }: EntryDiff): EntryDiff {
 
 /** Why a version was asked for and what became of it, as long as its job is still readable. */
 function toldByJob(
-  { view, position }: PositionedState,
+  at: PositionedState,
   { path, version, job }: HistoryView,
 ): Pick<HistoryView, 'outcome' | 'message'> {
+  const { view } = at
   const record = view.get(jobAddress(job))
   if (record === undefined) return {}
-  const { state, reason, message, groups: told } = jobView(view, record, position.timeline)
+  const { state, reason, message, groups: told } = jobView(at, record)
   const groups = versionOutcomes(view, path, version, told)
   const outcome = reason === undefined ? { state, groups } : { state, reason, groups }
   return message === undefined ? { outcome } : { outcome, message }

@@ -1,9 +1,9 @@
 import test from 'ava'
 import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewDiff } from '../writes/preview.ts'
 import { rehearsalScene } from './rehearsal-scene.ts'
+import { KINDS } from '../../../kinds.ts'
 
 const set = (path: string, value: string): string => `---
 apiVersion: konorkestra/v1

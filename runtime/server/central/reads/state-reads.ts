@@ -6,21 +6,18 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import type { StateReads } from '../../../core/contract/reads.ts'
+import type { StateReads, ModuleReads } from '../../../core/contract/reads.ts'
 import type { DocumentView, PolicyView } from '../../../core/contract/views.ts'
 import { policyNamed } from '../../../core/leader/compile-job.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { sourceField } from '../../../core/leader/synced.ts'
+import { sourceField } from '../../../core/governance/synced.ts'
 import { contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import type { Kind } from '../../../core/kinds/kind.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { createDeploymentReads } from './deployment-reads.ts'
-import { createPlatformReads } from './platform-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
@@ -32,9 +29,9 @@ import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
-import { createUpgradeReads } from './upgrade-reads.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import type { Evaluator } from '../../../core/manifest/evaluation.ts'
+import { type ServerRegistry, mergeParts } from '../module.ts'
 
 export interface StateSources {
   readonly standing: PositionedState
@@ -44,7 +41,7 @@ export interface StateSources {
   now(): TimeReference
   /** The wall now: a quiet cluster may have written nothing for weeks. */
   wallMs(): number
-  readonly kinds: readonly Kind[]
+  readonly registry: ServerRegistry
   readonly evaluator: Evaluator
   /** Of this central; left out for a past state, when it may have had another. */
   readonly version?: string
@@ -52,7 +49,7 @@ export interface StateSources {
 
 /** All reads that need a state and nothing else: the same for the present one and for one that was. */
 export function createStateReads(sources: StateSources): StateReads {
-  const { standing, blobs, summaries, now, wallMs, kinds, evaluator, version } = sources
+  const { standing, blobs, summaries, now, wallMs, registry, evaluator, version } = sources
   return {
     ...createJobReads(standing, blobs),
     jobSummary: (id, keep) => summaries.of(standing.view, id, keep),
@@ -62,12 +59,10 @@ export function createStateReads(sources: StateSources): StateReads {
     ...nodeReads(standing, version),
     ...policyReads(standing),
     ...createDocumentReads(standing),
-    ...createDeploymentReads(standing, blobs),
-    ...createUpgradeReads(standing, now),
-    ...createPlatformReads(standing),
+    ...mergeParts<ModuleReads>(registry.modules.map(module => module.reads?.(sources))),
     ...createRequestReads(standing, blobs),
     findKeys: (words, limit, keep = () => true) => findKeys(standing.view, blobs, { words, limit, keep }),
-    actors: (page, filter) => listActors(standing.view, kinds, page, filter),
+    actors: (page, filter) => listActors(standing, page, filter),
   }
 }
 

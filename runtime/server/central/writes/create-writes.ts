@@ -1,6 +1,5 @@
-import type { ControlWrites } from '../../../core/contract/writes.ts'
+import type { ControlWrites, ModuleWrites } from '../../../core/contract/writes.ts'
 import { declarationWrites } from './declaration-writes.ts'
-import { deploymentWrites } from './deployment-writes.ts'
 import { keyWrites } from './key-writes.ts'
 import { nodeWrites } from './node-writes.ts'
 import { personWrites } from './person-writes.ts'
@@ -8,9 +7,9 @@ import { requestWrites } from './request-writes.ts'
 import { rolloutWrites } from './rollout-writes.ts'
 import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
-import type { WritesContext } from './writes-context.ts'
-import { upgradeWrites } from './upgrade-writes.ts'
-import { stateWrites } from './state-writes.ts'
+import { type WritesContext, submitPlain } from './writes-context.ts'
+import { mergeParts } from '../module.ts'
+import { idempotencyOf } from '../../../core/leader/input-of.ts'
 
 /** The writing half of `Control`: every method is one input, and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {
@@ -23,8 +22,9 @@ export function createWrites(context: WritesContext): ControlWrites {
     ...requestWrites(context),
     ...nodeWrites(context),
     ...sealWrites(context),
-    ...deploymentWrites(context),
-    ...stateWrites(context),
-    ...upgradeWrites(context),
+    ...mergeParts<ModuleWrites>(context.modules.map(module => module.writes?.(context))),
+    async runAction(command, name, caller) {
+      await submitPlain<string>(context, caller, command, { name, idempotency: idempotencyOf(caller) })
+    },
   }
 }

@@ -20,14 +20,14 @@ import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import { checkDocuments } from '../../../core/model-checker/prove-documents.ts'
-import { deploymentWarnings, prepareDestroy, withOfferFiles } from './deployment-writes.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { refuseUnfit, refuseUsed } from './refusals.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { versionBefore } from './version-before.ts'
-import { plainSecretsLeft, rulesChanged, valuesThatBreak } from './warnings.ts'
+import { plainSecretsLeft, rulesChanged, valuesThatBreak, moduleWarnings } from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewWrites } from './preview-writes.ts'
+import { withAttachedFiles } from './read-ahead.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -36,11 +36,11 @@ type DeclarationWrites = Pick<
 
 /** What declares: manifests, single keys, deletions; and the previews of them. */
 export function declarationWrites(context: WritesContext): DeclarationWrites {
-  const { leader, kinds } = context
+  const { leader } = context
   const documentsOf: ReadManifests =
-    context.readManifests ?? (async sources => parseManifests(sources, kinds))
+    context.readManifests ?? (async sources => parseManifests(sources, leader.registry.kinds))
   const checked: CheckSources = async (sources, { scopes }) => {
-    const documents = withOfferFiles(await documentsOf(sources), sources)
+    const documents = withAttachedFiles(leader.registry, await documentsOf(sources), sources)
     // The fold refuses a caller that may write nothing: no policy is played through for them before.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)
@@ -67,7 +67,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...losses,
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...idleSelectors(leader.view, documents),
-        ...deploymentWarnings(leader.view, caller.principal, documents),
+        ...moduleWarnings(leader, caller.principal, documents),
         ...broken,
         ...(await plainSecretsLeft(leader, sets)),
       ])
@@ -99,17 +99,20 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
 
 /** The deletion of anything that is declared; it is refused while a document refers to it. */
 export function prepareRemoval(
-  { kinds }: WritesContext,
+  { leader: { registry } }: WritesContext,
   asked: JobRequest,
   kind: string,
   name: string,
   ifVersion?: number,
   force = false,
 ): (preparation: Preparation) => Prepared {
+  const own = registry.applyHooks.find(({ deletions = {} }) => Object.hasOwn(deletions, kind))?.deletions?.[
+    kind
+  ]
   const prepare = deletionOf(asked, kind, name, ifVersion, force)
   return preparation => {
-    refuseUsed(preparation.view, addressNamed(kind, name), kinds, asked.caller.principal)
-    return prepare(preparation)
+    refuseUsed(preparation.view, addressNamed(kind, name), registry.kinds, asked.caller.principal)
+    return own === undefined ? prepare(preparation) : own(preparation, asked, name, ifVersion)
   }
 }
 
@@ -126,7 +129,6 @@ function deletionOf(
   force: boolean,
 ): (preparation: Preparation) => Prepared {
   if (kind === 'configset') return preparation => prepareDeleteSet(preparation, asked, name, ifVersion, force)
-  if (kind === 'deployment') return preparation => prepareDestroy(preparation, asked, name, ifVersion)
   if (kind !== 'group' && kind !== 'policy')
     return preparation => prepareDeleteDocument(preparation, asked, { kind, name }, ifVersion, force)
   const job =

@@ -36,8 +36,7 @@ export function keyWrites(
           'KONOR_ENGINE_INVALID',
           `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
         )
-      const isAllowed =
-        caller.scopes.includes('admin') && !gate(leader.view, inputOf(caller, 'create-key', {}))
+      const isAllowed = caller.scopes.includes('admin') && !gate(leader, inputOf(caller, 'create-key', {}))
       if (isAllowed) await endExpiredKeys(context, name)
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'create-key', {

@@ -1,13 +1,13 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
-import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
-import type { ThreadAnswer } from './read-in-thread.ts'
+import type { ThreadAnswer, ThreadRequest } from './read-in-thread.ts'
+import type { Kind } from '../../../core/kinds/kind.ts'
 
 /** A thread that reads the manifests of one request, and ends. */
-function read(sources: readonly ManifestSource[]): ThreadAnswer {
+async function read({ kindsUrl, sources }: ThreadRequest): Promise<ThreadAnswer> {
+  const { KINDS } = (await import(kindsUrl)) as { readonly KINDS: readonly Kind[] }
   try {
     const documents = parseManifests(sources, KINDS, { deferChecks: true })
     const forms = documents.map(document =>
@@ -23,4 +23,4 @@ function read(sources: readonly ManifestSource[]): ThreadAnswer {
 
 // A thread has no origin.
 // eslint-disable-next-line unicorn/require-post-message-target-origin
-parentPort?.postMessage(read(workerData as readonly ManifestSource[]))
+parentPort?.postMessage(await read(workerData as ThreadRequest))

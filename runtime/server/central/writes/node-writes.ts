@@ -18,7 +18,7 @@ const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
 export function nodeWrites(context: WritesContext): NodeWrites {
   // A caller without the right gets the refusal of the gate, also when nothing would change.
   const maySteer = (name: string, { principal }: Caller): boolean =>
-    hindranceAt(context.leader.view, principal, nodeAddress(name)) === undefined
+    hindranceAt(context.leader, principal, nodeAddress(name)) === undefined
   return {
     async drainNode(name, caller) {
       // Said again, it is done already: no second record, no refusal.

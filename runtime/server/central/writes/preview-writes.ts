@@ -5,18 +5,16 @@ import type { ApplyOptions, ControlWrites, DryRunView } from '../../../core/cont
 import type { Preparation, SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
-import { quotasExceeded } from '../../../core/leader/commands/quotas.ts'
-import { syncedOf } from '../../../core/leader/synced.ts'
+import { syncedOf } from '../../../core/governance/synced.ts'
 import { hiddenFrom, kept, readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import { deploymentWarnings } from './deployment-writes.ts'
-import { withEnginePlans, withoutEnginePlans } from './engine-previews.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
-import { rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
+import { rulesChanged, valuesThatBreak, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
+import { firstOf } from '../../../core/leader/commands/role-checks.ts'
 
 /** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */
 export type CheckSources = (
@@ -51,9 +49,7 @@ export function previewWrites(
     const documents = await check(sources, caller)
     const { asked, prepare } = preparing(documents, caller, options)
     const made = await dryRunJob(context, asked, prepare)
-    const view = await withWarnings(context, caller.principal, documents, made)
-    const diff = await withEnginePlans(context, caller, view.diff, made.from?.orders ?? [], documents)
-    return { ...view, diff: await withPlainSecrets(diff) }
+    return completePreview(context, caller, documents, made)
   }
   return {
     dryRun,
@@ -66,8 +62,7 @@ export function previewWrites(
         documents,
         preparing(documents, caller).prepare,
       )
-      const view = await withWarnings(context, caller.principal, documents, made)
-      return { ...view, diff: await withPlainSecrets(withoutEnginePlans(view.diff, made.from?.orders ?? [])) }
+      return completePreview(context, caller, documents, made)
     },
   }
 }
@@ -82,9 +77,12 @@ async function readOnlyPreview(
   const compute = (preparation: Preparation): Previewed => {
     refuseUnreadable(preparation.view, principal, documents)
     const made = prepare(preparation)
-    const [first] = quotasExceeded(preparation.view, principal, made.input.body as unknown as DeclareBody)
-    if (first === undefined) return made
-    throw new KonorError('KONOR_ENGINE_QUOTA', first.message, { details: first.details })
+    const body = made.input.body as unknown as DeclareBody
+    const refusal = firstOf(leader.registry.foldHooks, hook =>
+      hook.admit?.(preparation.view, principal, body),
+    )
+    if (refusal === undefined) return made
+    throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
   }
   const made = await withBlobs(leader, compute, principal)
   // A refusal of the fold may describe any part of the state. Only a key that reads everything gets one.
@@ -108,6 +106,20 @@ function refuseUnreadable(view: StateView, principal: string, documents: readonl
   }
 }
 
+async function completePreview(
+  context: WritesContext,
+  caller: Caller,
+  documents: readonly ManifestDocument[],
+  made: Previewed,
+): Promise<DryRunView> {
+  const view = await withWarnings(context, caller.principal, documents, made)
+  const apply = { documents, orders: made.from?.orders ?? [] }
+  let { diff } = view
+  for (const module of context.modules)
+    diff = (await module.extendDiff?.(context, caller, diff, apply)) ?? diff
+  return { ...view, diff: await withPlainSecrets(diff) }
+}
+
 async function withWarnings(
   context: WritesContext,
   principal: string,
@@ -121,7 +133,7 @@ async function withWarnings(
     ...(await valuesThatBreak(context, principal, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, readerOf(view, principal)),
     ...policyWarnings(view, documents),
-    ...deploymentWarnings(view, principal, documents),
+    ...moduleWarnings(context.leader, principal, documents),
   ]
   return warnings.length === 0 ? preview : { ...preview, diff: { ...preview.diff, warnings } }
 }

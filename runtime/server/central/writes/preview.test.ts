@@ -2,9 +2,9 @@ import test from 'ava'
 import { renderPlan } from '../../../cli/output/plan-text.ts'
 import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewOf, withBlobs } from './preview.ts'
+import { KINDS } from '../../../kinds.ts'
 
 const MACHINE = { initial: 'z', states: { z: { after: { '1m': 'a' } }, a: { type: 'final' } } }
 

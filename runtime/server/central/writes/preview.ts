@@ -21,13 +21,18 @@ import {
 } from '../../../core/leader/documents-to-changes.ts'
 import { BlobsNeeded, type Preparation, type SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed } from '../../../core/leader/lookups.ts'
-import { type OfferContent, offerIn, plainOf } from '../../../core/leader/orders.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import { idleSelectors, movesOf, specOfSelector } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { notifyIn } from '../../../core/governance/notify.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
-import type { Entries, GroupDocument, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import {
+  type Entries,
+  type GroupDocument,
+  type ManifestDocument,
+  plainOf,
+  type PlainDocument,
+} from '../../../core/manifest/manifest-document.ts'
 import { planValue } from '../../../core/planner/plan.ts'
 import type { Compiled } from '../../../core/planner/planning.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
@@ -75,7 +80,7 @@ function diffOf(
     const declaredNow = declaredDocument(preparation.view, kind, name)
     const before = { ...shownSpec(kind, declaredNow?.spec ?? {}), ...ownerField(declaredNow ?? {}) }
     const after = { ...declare?.spec, ...ownerField(declare ?? {}) }
-    const files = kind === 'offer' ? changedFiles(preparation, declared, name) : []
+    const files = changedFiles(preparation, declared, kind, name)
     return {
       address,
       changes: [...changesIn(address, sorted(before), sorted(after)), ...files],
@@ -98,18 +103,25 @@ function diffOf(
   }
 }
 
-/** The files of an offer that are new, other or gone, each by its size and the beginning of its digest. */
-function changedFiles({ view, blob }: Preparation, declared: readonly ManifestDocument[], name: string) {
-  const marks = (files: OfferContent['files'] = {}): Entries =>
+/** Lists the added, changed and removed files of a document, each with its size and digest prefix. */
+function changedFiles(
+  { view, blob }: Preparation,
+  declared: readonly ManifestDocument[],
+  kind: string,
+  name: string,
+) {
+  const after = plainOf(declared, kind).find(one => one.name === name)?.files
+  if (after === undefined) return []
+  const marks = (files: PlainDocument['files'] = {}): Entries =>
     Object.fromEntries(
       Object.entries(files).map(([path, bytes]) => [
         `file ${path}`,
         `${bytes.length} bytes, ${digestOfBytes(bytes).slice(0, 12)}`,
       ]),
     )
-  const head = declaredDocument(view, 'offer', name)?.head
-  const after = plainOf(declared, 'offer').find(one => one.name === name)?.files
-  return changesIn(`offer/${name}`, marks(head && offerIn(blob(head.digest)).files), marks(after))
+  const head = declaredDocument(view, kind, name)?.head
+  const before = head && (decodeCanonical(blob(head.digest)) as Pick<PlainDocument, 'files'>)
+  return changesIn(addressNamed(kind, name), marks(before?.files), marks(after))
 }
 
 /** How a policy or a group differs from the one that is declared. A plan has no step for that, and an apply does it. */
@@ -210,8 +222,8 @@ async function loadingBlobs<Result>(
   }
   for (;;) {
     try {
-      const { view, position, seals } = leader
-      return compute({ view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
+      const { registry, view, position, seals } = leader
+      return compute({ registry, view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
     } catch (thrown) {
       if (!(thrown instanceof BlobsNeeded)) throw thrown
       await held.load(thrown.digests)

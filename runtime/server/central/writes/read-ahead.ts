@@ -1,9 +1,9 @@
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
-import { withOfferFiles } from './deployment-writes.ts'
 import { refuseRefuted } from './refuse-refuted.ts'
 import type { WritesContext } from './writes-context.ts'
+import { Registry } from '../../../core/leader/registry.ts'
 
 /** What manifests declare. Throws what is wrong with them. */
 export type ReadSources = (sources: readonly ManifestSource[]) => readonly ManifestDocument[]
@@ -13,15 +13,17 @@ export type ReadSources = (sources: readonly ManifestSource[]) => readonly Manif
  * The answer tells what came of it for the same texts, and reads any other one there and then.
  */
 export async function readAhead(
-  { kinds, readManifests }: Pick<WritesContext, 'kinds' | 'readManifests'>,
+  { leader: { registry }, readManifests }: Pick<WritesContext, 'leader' | 'readManifests'>,
   sources: readonly ManifestSource[],
 ): Promise<ReadSources> {
   const readNow: ReadSources = given =>
-    withOfferFiles(parseManifests(given, kinds, { deferChecks: true }), given)
+    withAttachedFiles(registry, parseManifests(given, registry.kinds, { deferChecks: true }), given)
   if (sources.length === 0) return readNow
   const outcome = await outcomeOf(async () =>
     refuseRefuted(
-      readManifests === undefined ? readNow(sources) : withOfferFiles(await readManifests(sources), sources),
+      readManifests === undefined
+        ? readNow(sources)
+        : withAttachedFiles(registry, await readManifests(sources), sources),
     ),
   )
   return given => (isSame(given, sources) ? outcome() : readNow(given))
@@ -49,4 +51,12 @@ function isSame(one: readonly ManifestSource[], other: readonly ManifestSource[]
     one.length === other.length &&
     one.every(({ file, text }, index) => file === other[index]?.file && text === other[index].text)
   )
+}
+
+export function withAttachedFiles(
+  { applyHooks }: Registry,
+  documents: readonly ManifestDocument[],
+  sources: readonly ManifestSource[],
+): readonly ManifestDocument[] {
+  return applyHooks.reduce((all, hook) => hook.attachFiles?.(all, sources) ?? all, documents)
 }

@@ -1,9 +1,10 @@
 import test from 'ava'
 import { createThreadReader, READS_WAITING_MAX } from './read-in-thread.ts'
+import { KINDS } from '../../../kinds.ts'
 
 test('large manifests wait for one another, and past a few they are refused', async t => {
   const begun: (() => void)[] = []
-  const read = createThreadReader(() => new Promise(resolve => begun.push(() => resolve([]))))
+  const read = createThreadReader(KINDS, () => new Promise(resolve => begun.push(() => resolve([]))))
   const large = [{ file: 'large.yaml', text: '#'.repeat(300_000) }]
   const waiting = Array.from({ length: READS_WAITING_MAX + 1 }, () => read(large))
   await t.throwsAsync(read(large), { code: 'KONOR_ENGINE_QUEUE_FULL' })

@@ -1,11 +1,12 @@
 import { Worker } from 'node:worker_threads'
 import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
 import { type ErrorDetail, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { KINDS } from '../../../core/kinds/kinds.ts'
 import { type CanonicalForm, rememberForm } from '../../../core/manifest/canonical-entries.ts'
 import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
+import type { Kind } from '../../../core/kinds/kind.ts'
+import { Registry } from '../../../core/leader/registry.ts'
 
 /** Longer texts are read in a thread: a shorter one is read before a thread has started. */
 const THREAD_LENGTH_MIN = 256 * 1024
@@ -23,6 +24,12 @@ export type ThreadAnswer =
     }
   | { readonly refused: ThreadError }
 
+/** Kinds contain functions, which cannot be sent to a thread. The thread imports `KINDS` from `kindsUrl`. */
+export interface ThreadRequest {
+  readonly kindsUrl: string
+  readonly sources: readonly ManifestSource[]
+}
+
 interface ThreadError {
   readonly code: ErrorCode
   readonly message: string
@@ -35,14 +42,14 @@ interface ThreadError {
  * gigabyte, in which everybody else would wait, and which would end a central with less. `KONOR_ENGINE_QUEUE_FULL` when
  * `READS_WAITING_MAX` wait already.
  */
-export function createThreadReader(read: ReadManifests = readInThread): ReadManifests {
+export function createThreadReader(kinds: readonly Kind[], read: ReadManifests): ReadManifests {
   let last: Promise<unknown> = Promise.resolve()
   let open = 0
   return async sources => {
     refuseTooManyBytes(sources)
     let length = 0
     for (const { text } of sources) length += text.length
-    if (length < THREAD_LENGTH_MIN) return parseManifests(sources, KINDS, { deferChecks: true })
+    if (length < THREAD_LENGTH_MIN) return parseManifests(sources, kinds, { deferChecks: true })
     if (open > READS_WAITING_MAX) throw busy()
     open++
     const reading = last.then(() => read(sources)).finally(() => open--)
@@ -57,8 +64,11 @@ function busy(): KonorError {
   return new KonorError('KONOR_ENGINE_QUEUE_FULL', message, { details })
 }
 
-async function readInThread(sources: readonly ManifestSource[]): Promise<readonly ManifestDocument[]> {
-  const answer = await answerOf(sources)
+async function readInThread(
+  kindsUrl: URL,
+  sources: readonly ManifestSource[],
+): Promise<readonly ManifestDocument[]> {
+  const answer = await answerOf({ kindsUrl: kindsUrl.href, sources })
   if ('refused' in answer) {
     const { code, message, errors, details } = answer.refused
     throw new KonorError(code, message, { errors, details })
@@ -70,9 +80,9 @@ async function readInThread(sources: readonly ManifestSource[]): Promise<readonl
   return answer.documents
 }
 
-function answerOf(sources: readonly ManifestSource[]): Promise<ThreadAnswer> {
+function answerOf(request: ThreadRequest): Promise<ThreadAnswer> {
   const worker = new Worker(new URL('manifest-thread.js', import.meta.url), {
-    workerData: sources,
+    workerData: request,
     resourceLimits: { maxOldGenerationSizeMb: THREAD_MEMORY_MB_MAX },
     // Flags of the program are its own: some may not be set in a thread.
     execArgv: [],
@@ -89,4 +99,17 @@ function outOfMemory(cause: unknown): KonorError | undefined {
     return undefined
   const message = `The manifests are too large to parse in ${THREAD_MEMORY_MB_MAX} MB of memory: split them into several jobs`
   return new KonorError('KONOR_MANIFEST_TOO_LARGE', message, { cause })
+}
+
+/** Returns the option that makes central parse large manifests in a thread, if the kinds can be imported there. */
+export function threadReaderOption({
+  registry,
+  kindsUrl,
+}: {
+  readonly registry: Registry
+  readonly kindsUrl?: URL
+}): { readonly readManifests?: ReadManifests } {
+  return kindsUrl
+    ? { readManifests: createThreadReader(registry.kinds, sources => readInThread(kindsUrl, sources)) }
+    : {}
 }

@@ -10,7 +10,6 @@ import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/look-up.ts'
-import { deploymentToRetry, deploymentWrites } from './deployment-writes.ts'
 import { withBlobs } from './preview.ts'
 import { refuseFirst, refuseForgotten, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
@@ -77,8 +76,10 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return { ...job, warnings: [warning] }
     },
     async retryJob(id, caller) {
-      const path = deploymentToRetry(leader.view, id)
-      if (path !== undefined) return deploymentWrites(context).steerDeployment(path, 'retry', caller)
+      for (const module of context.modules) {
+        const retried = module.retryJob?.(context, id, caller)
+        if (retried !== undefined) return retried
+      }
       const asked = jobRequest(context, caller, 'job.retry')
       return submitJob(context, asked, preparation => prepareRetryOf(preparation, asked, id))
     },

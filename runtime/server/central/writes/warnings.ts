@@ -1,6 +1,6 @@
 import type { DiffView } from '../../../core/contract/reads.ts'
 import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
-import type { SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
 import { looksSecret } from '../../../core/manifest/looks-secret.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -172,4 +172,12 @@ function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[]
 export function named(names: readonly string[], most: number): string {
   const more = names.length - most
   return `${names.slice(0, most).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+export function moduleWarnings(
+  { registry, view }: Leader,
+  principal: string,
+  documents: readonly ManifestDocument[],
+): readonly string[] {
+  return registry.applyHooks.flatMap(hook => hook.warnings?.(view, principal, documents) ?? [])
 }

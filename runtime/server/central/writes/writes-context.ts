@@ -1,7 +1,5 @@
-import type { Order } from '../../../../actors/stack/context.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { Preparation, Prepared, Recorded, SealingLeader } from '../../../core/leader/leader.ts'
@@ -9,37 +7,12 @@ import type { JobRequest } from '../../../core/leader/prepare-apply.ts'
 import { type Idempotency, receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import type { Kind } from '../../../core/kinds/kind.ts'
-import type { Task } from '../../../network/links/runner-protocol.ts'
 import type { ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import type { CommandName } from '../../../core/leader/commands/commands.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
-import type { OfferContent } from '../../../core/leader/orders.ts'
-import type { Blob } from '../../../journal/journal.ts'
-
-/** What stops or takes back: it is let in however much waits already. */
-const CONTROLS: ReadonlySet<string> = new Set([
-  'cancel',
-  'control',
-  'freeze',
-  'rollout.rollback',
-  'steer-stack',
-  'thaw',
-])
-
-/** Called just before a runner gets a preview. Resolves with the reason why it must not, or with undefined. */
-export type AdmitPreview = (node: string, task: Task) => Promise<string | undefined>
-
-export interface PlanPreviews {
-  preview(
-    path: string,
-    order: Order,
-    given: Undeclared,
-    admit: AdmitPreview,
-  ): Promise<EnginePreview & { readonly unmasked?: string }>
-}
+import type { LeadingModule } from '../module.ts'
 
 export interface WritesContext {
   readonly leader: SealingLeader
@@ -48,12 +21,9 @@ export interface WritesContext {
   readonly tokens: TokenMint
   /** Whether the agent of a node has a link now; left out where no agent can link. */
   readonly isLinked?: (node: string) => boolean
-  /** What can be declared here. */
-  readonly kinds: readonly Kind[]
   /** How large manifests are read; left out: here and now. */
   readonly readManifests?: ReadManifests
-  /** Asks engines for their plans; left out where no agent is linked. */
-  readonly runners?: PlanPreviews | undefined
+  readonly modules: readonly LeadingModule[]
   /** Views of what was just written come from the read half. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
 }
@@ -77,7 +47,7 @@ export async function submitJob(
   const denied = deniedJob(asked)
   const { body } = await leader.submit(
     preparation => denied ?? repeated(preparation, asked) ?? prepare(preparation),
-    CONTROLS.has(asked.action),
+    asked.action === 'rollout.rollback',
   )
   return reads.job((body as { readonly job: string }).job)
 }
@@ -128,13 +98,15 @@ export function isRepeated({ view }: Pick<Preparation, 'view'>, caller: Caller):
 }
 
 /** Submits an input that needs nothing of the state to be made. */
-export function submitPlain(
+export function submitPlain<Name extends string = CommandName>(
   { leader }: Pick<WritesContext, 'leader'>,
   caller: Caller,
-  route: CommandName,
+  route: NoInfer<Name>,
   body: object,
 ): Promise<Recorded> {
-  return leader.submit(() => ({ input: inputOf(caller, route, body) }), CONTROLS.has(route))
+  const command = leader.registry.commands.get(route)
+  const isControl = command?.scope === 'admin' && command.isControl === true
+  return leader.submit(() => ({ input: inputOf<Name>(caller, route, body) }), isControl)
 }
 
 const CROCKFORD = '0123456789abcdefghjkmnpqrstvwxyz'
@@ -152,10 +124,4 @@ export function newId(clock: Clock, random: Random): string {
   }
   for (const byte of random.bytes(16)) id += CROCKFORD[byte % 32] ?? '0'
   return id
-}
-
-/** What a preview brings along that the journal does not have. */
-export interface Undeclared {
-  readonly offer?: OfferContent | undefined
-  readonly state?: Blob | undefined
 }

@@ -1,0 +1,163 @@
+// RBAC rules for the platform's documents and commands.
+import type { InputRefusal } from '../../actors/vocabulary/instruction.ts'
+import type { DocumentRule } from '../core/leader/module.ts'
+import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-rights.ts'
+import { checkedByRoute, firstOf, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
+import { SYNC_KIND } from '../core/governance/synced.ts'
+import type { StateView } from '../core/kernel/kernel-state.ts'
+import type { Person } from '../core/governance/person.ts'
+import type { DeclareBody, DocumentChange, PlacedOrder } from '../core/leader/commands/declare-body.ts'
+import {
+  rulesAt,
+  namespacesOf,
+  isAtLeast,
+  roleIn,
+  namespacePaths,
+  approvalsIn,
+} from '../core/governance/namespaces.ts'
+import { checkAdmin } from '../core/leader/commands/declare-rights.ts'
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { quotaAt } from './deployments/quotas.ts'
+import { contextAt } from '../core/kernel/actor-record.ts'
+import { addressNamed, documentAddress } from '../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import { setsOf, checkGroup } from '../core/leader/commands/group-rights.ts'
+import { SINCE } from '../../actors/vocabulary/fold-version.ts'
+import { checkOutputs } from '../core/leader/commands/approvals.ts'
+import { ownerOf } from '../core/governance/access.ts'
+
+type Refused = InputRefusal | undefined
+
+export const DOCUMENT_RULES: Readonly<Record<string, DocumentRule>> = {
+  rule: (view, person, { name }) => checkRule(view, person, name),
+  offer: (view, person, change) =>
+    checkOwnedDocument(view, person, change, () => checkOffer(view, person, change.name)),
+  // `checkOrder` authorizes a Deployment, and `checkSources` a Source. Only a Source writes its sync record.
+  deployment: checkedByRoute,
+  source: checkedByRoute,
+  [SYNC_KIND]: checkedByRoute,
+}
+
+export function checkDeclaration(
+  view: StateView,
+  person: Person,
+  { documents = [], orders = [] }: DeclareBody,
+): Refused {
+  return (
+    firstOf(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
+    firstOf(orders, placed => checkOrder(view, person, placed))
+  )
+}
+
+/** A namespace above may name a rule that lies below it. Then the admins below must not weaken that rule. */
+function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
+  return firstOf([path, ...above], at => checkAdmin(view, person, at))
+}
+
+/** A quota binds the admins of its namespace too, so it is set from the namespace above. */
+function checkQuota(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  if (kind !== 'namespace' || digestOf(quotaAt(view, name) ?? {}) === digestOf(declare?.spec['quota'] ?? {}))
+    return undefined
+  const above = namespacesOf(view, name.slice(0, name.lastIndexOf('/')))
+  if (person.isOperator || isAtLeast(roleIn(above, person), 'admin')) return undefined
+  const message = `${person.principal} may not change the quota of ${name}: this requires an admin of a parent Namespace, or an operator`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
+}
+
+/** Rules read the labels of namespaces, so these are for the admins of every namespace above that names a rule. */
+function checkLabels(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  const before = contextAt(view, addressNamed('namespace', name))
+  const labels = before === undefined || before.head.deleted ? {} : before.labels
+  if (kind !== 'namespace' || digestOf(labels) === digestOf(declare?.labels ?? {})) return undefined
+  const refusal = firstOf(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
+  return refusal && { ...refusal, message: `rules depend on the labels of ${name}: ${refusal.message}` }
+}
+
+/** One wrong letter in a path must not lead past every quota and rule. */
+function checkPlace(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const isFree = namespacesOf(view, path).length === 0 && view.get(stackAddress(path)) === undefined
+  if (!isFree || person.isOperator) return undefined
+  const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
+  if (!namespacePaths(view).some(hasLimits)) return undefined
+  const message = `${path} is in no Namespace, and this cluster has quotas or rules: deploy below a path that konor whoami lists`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
+}
+
+/** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
+export function checkOrder(
+  view: StateView,
+  person: Person,
+  { path, order }: PlacedOrder,
+): InputRefusal | undefined {
+  const declared = contextAt(view, stackAddress(path))?.declared
+  const before = declared?.spec.for ?? []
+  // A state or a release name decides which existing resources the runner's credentials act on.
+  const isAdoption =
+    order.state !== undefined || (order.flags?.adopt ?? declared?.flags?.adopt) !== declared?.flags?.adopt
+  const mayAddKeys = (set: string): boolean => {
+    const namespaces = namespacesOf(view, set)
+    return approvalsIn(namespaces) === 0 && checkEditor(view, person, set) === undefined
+  }
+  const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
+  return (
+    (order.isForgetting || isAdoption ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
+    checkPlace(view, person, path) ??
+    firstOf(added, group =>
+      setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
+    )
+  )
+}
+
+export function checkSteerDeployment(
+  view: StateView,
+  person: Person,
+  { path, action }: { readonly path: string; readonly action: string },
+  foldVersion: number,
+): Refused {
+  if (action === 'abort') return checkEditor(view, person, path)
+  const order = contextAt(view, stackAddress(path))?.order ?? null
+  const isExempt = order === null || person.isOperator || foldVersion < SINCE.outputsNeedOperator
+  return checkPaths(view, person, [path]) ?? (isExempt ? undefined : checkOutputs(view, { path, order }))
+}
+
+export function checkUpgrade(
+  view: StateView,
+  person: Person,
+  { offer }: { readonly offer: string },
+): Refused {
+  const refusal = checkOffer(view, person, offer)
+  if (ownerOf(view, addressNamed('offer', offer)) !== undefined) return refusal
+  const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
+  const who =
+    typeof owner === 'string'
+      ? `its owner, team ${owner}`
+      : 'the root key or an operator, because it has no owner'
+  const message = `${person.principal} may not control the upgrades of ${offer}: this requires ${who}`
+  return refusal && { ...refusal, message }
+}
+
+/** The dry run before it has authorized the whole order. This rule covers a role that was removed since. */
+export function checkPreview(view: StateView, person: Person, { path }: { readonly path: string }) {
+  return checkEditor(view, person, path)
+}
+
+/**
+ * A Source reads files of central, and acts as an admin of its owner. So those admins may delete it and change its
+ * branch and interval, but not its location.
+ */
+export function ownsSourceChange(
+  view: StateView,
+  person: Person,
+  { name, declare }: DocumentChange,
+): boolean {
+  const address = documentAddress('source', name)
+  const owner = ownerOf(view, address)
+  if (owner === undefined || checkPaths(view, person, [owner], 'admin') !== undefined) return false
+  const place = (spec: NonNullable<DocumentChange['declare']>['spec']): string =>
+    digestOf({ ...spec, branch: null, interval: null })
+  return (
+    declare === null ||
+    (declare.namespace === owner && place(declare.spec) === place(contextAt(view, address)?.spec ?? {}))
+  )
+}

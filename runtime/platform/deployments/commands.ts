@@ -1,0 +1,161 @@
+import type { StackContext, StackEvent } from '../../../actors/stack/context.ts'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type ActorEvent, tell, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
+import { COMMIT_ACTION } from '../../core/contract/deployment-views.ts'
+import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
+import { personOf } from '../../core/governance/person.ts'
+import { type ActorRecord, contextAt, contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import type { Audit, Route, Routed } from '../../core/kernel/input.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { remember, settledBefore } from '../../core/leader/commands/idempotency.ts'
+import { notFound, refuse } from '../../core/leader/commands/refusals.ts'
+import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
+
+/** What the leader has heard or decided about the task of a deployment. */
+export interface StackFacts {
+  readonly path: string
+  /** The task that it is about; null for what concerns an idle deployment. Facts of another task are dropped. */
+  readonly task: string | null
+  readonly events: readonly StackEvent[]
+  /** Names the blob with the lines of the task so far. */
+  readonly log?: Digest
+  /** A `DeclareBody`: its outputs become a version of the ConfigSet in this very record. */
+  readonly declare?: CborValue
+}
+
+export interface SteerBody {
+  readonly path: string
+  readonly action: 'promote' | 'abort'
+  /** The digest of the plan that somebody looked at. */
+  readonly seen?: string
+}
+
+export function stackFactsRoute(applyDeclare: Route): Route {
+  return (view, input, at, position) => {
+    const { path, task, events, log, declare } = input.body as unknown as StackFacts
+    const stack = contextAt(view, stackAddress(path))
+    if (stack === undefined || (stack.task?.id ?? null) !== task) return { instructions: [] }
+    const isStart = stack.task?.do === 'apply' && events.some(({ type }) => type === 'ASSIGN')
+    if (isStart && contextAt(view, CLUSTER)?.frozen !== null) return { instructions: [] }
+    const outputs =
+      declare === undefined ? undefined : applyDeclare(view, { ...input, body: declare }, at, position)
+    if (outputs !== undefined && 'refuse' in outputs) return outputs
+    const part = {
+      id: task,
+      path,
+      step: stack.task?.do ?? 'plan',
+      on: stack.runner?.node ?? '',
+      digest: log ?? null,
+    }
+    const logged = log === undefined ? [] : (stack.order?.jobs ?? [])
+    const audit = outputs?.audit ?? commitAudit(stack, events)
+    return {
+      ...(audit && { audit }),
+      instructions: [
+        ...logged.map(job => tell(jobAddress(job), { type: 'LOGGED', part })),
+        ...(outputs?.instructions ?? []),
+        ...events.map(event => tell(stackAddress(path), event as unknown as ActorEvent)),
+      ],
+    }
+  }
+}
+
+/** Each commit of a delivery is in the audit once, which outlives the deployment. */
+function commitAudit(
+  { path, delivery, order }: StackContext,
+  events: readonly StackEvent[],
+): Audit | undefined {
+  const seen = events.find(event => event.type === 'DELIVERED')?.delivery
+  if (seen?.commit === undefined || seen.commit === delivery?.commit || order === null) return undefined
+  const { source, branch, folder, commit } = seen
+  const detail = { source, branch, folder, commit, job: order.jobs[0] ?? '', by: order.by }
+  return { action: COMMIT_ACTION, resource: addressNamed('deployment', path), detail }
+}
+
+/** A person promotes or aborts. A promotion is also an approval, where the namespace wants several. */
+export const steerStackRoute: Route = (view, input, _, position) => {
+  const { path, action, seen } = input.body as unknown as SteerBody
+  const record = view.get(stackAddress(path))
+  const stack = record && contextOf(record)
+  const audit: Audit = {
+    action: `deployment.${action}`,
+    resource: addressNamed('deployment', path),
+    detail: { plan: stack?.plan?.digest ?? null, unknown: stack?.doubts.map(({ address }) => address) ?? [] },
+  }
+  const settled = settledBefore(view, input, position)
+  if (settled !== undefined) return settled
+  if (record === undefined || stack === undefined) return notFound('deployment', path, audit)
+  const event = action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
+  if (typeof event !== 'string') return event
+  const reply = { job: stack.order?.jobs[0] ?? stack.job }
+  const told = tell(stackAddress(path), { type: event, by: input.by })
+  return { audit, reply, instructions: [told, ...remember(view, input, position, reply)] }
+}
+
+/** Whether nobody knows what its last apply did. */
+export function isUnknown(record: ActorRecord<'stack'>): boolean {
+  return isIn(record, 'unknown') || contextOf(record).task?.isLost === true
+}
+
+/** Approvals that a plan with changes needs at a path. */
+export function approvalsAt(view: StateView, path: string): number {
+  return approvalsIn(namespacesOf(view, path))
+}
+
+/** How many people publish at its path now, did not order it, and are among `approvals`. */
+export function approvalsGiven(
+  view: StateView,
+  { path, order }: StackContext,
+  approvals: readonly string[],
+): number {
+  const author = personOf(view, order?.askedBy ?? order?.by ?? '').identity
+  const namespaces = namespacesOf(view, path)
+  const people = approvals.map(by => personOf(view, by))
+  const valid = people.filter(
+    one => one.identity !== author && isAtLeast(roleIn(namespaces, one), 'publisher'),
+  )
+  return new Set(valid.map(({ identity }) => identity)).size
+}
+
+function abortOf({ path, order }: StackContext, audit: Audit): 'ABORT' | Routed {
+  if (order !== null) return 'ABORT'
+  return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no running operation to abort`, { path }, audit)
+}
+
+function promotionOf(
+  view: StateView,
+  record: ActorRecord<'stack'>,
+  by: string,
+  seen: string | undefined,
+  audit: Audit,
+): 'PROMOTE' | 'APPROVE' | Routed {
+  const stack = contextOf(record)
+  const { path, plan } = stack
+  if (seen !== undefined && plan?.digest.startsWith(seen) !== true) {
+    const message = `the plan of ${path} is no longer ${seen}: konor rollout status ${path} shows the current plan`
+    return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: seen, found: plan?.digest ?? null }, audit)
+  }
+  if (isUnknown(record)) return 'PROMOTE'
+  if (!isIn(record, 'paused') || plan === null)
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no plan that waits for approval`, { path }, audit)
+  const needed = approvalsAt(view, path)
+  if (needed > 0 && approvalsGiven(view, stack, [by]) === 0)
+    return refuse(
+      'KONOR_REQUEST_OWN',
+      `${by} requested this change of ${path}: another user must promote it`,
+      { path },
+      audit,
+    )
+  return approvalsGiven(view, stack, [...plan.approvals, by]) >= needed ? 'PROMOTE' : 'APPROVE'
+}
+
+export function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
+  const address = stackAddress(path)
+  const given = order as unknown as CborValue
+  return view.get(address) === undefined
+    ? spawn(address, { path, order: given })
+    : tell(address, { type: 'ORDER', order: given })
+}

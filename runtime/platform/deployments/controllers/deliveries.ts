@@ -1,0 +1,54 @@
+import type { Order } from '../../../../actors/stack/context.ts'
+import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { Delivery } from '../../../../actors/vocabulary/delivery.ts'
+import type { SourceSpec } from '../../../core/contract/source-views.ts'
+import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { BRANCH_DEFAULT } from '../../sources/kind.ts'
+import type { Progress, Task } from '../../../network/links/runner-protocol.ts'
+import { factsInput } from './record-progress.ts'
+
+/** The field `target` of a task. No more of the source leaves central: a runner has keys of its own. */
+export function targetField(
+  view: StateView,
+  { options, jobs, to, isUpgrade, follows }: Order,
+  what: Task['do'],
+): Pick<Task, 'target'> {
+  const source = options?.deliver && declaredDocument(view, 'source', options.deliver.git)
+  if (source === undefined) return {}
+  const { url, branch = BRANCH_DEFAULT, path = '' } = source.spec as unknown as SourceSpec
+  const isRepair = to === 'repair' && what !== 'preview'
+  const isAutomatic = to === 'change' && (isUpgrade === true || follows !== undefined)
+  return { target: { url, branch, path, job: jobs[0] ?? '', isRepair, ...(isAutomatic && { isAutomatic }) } }
+}
+
+/**
+ * Records what the runner of a deployment has seen of its delivery. A look beside the open task, as for a diff, counts
+ * only while nothing is under way, and only for the commit that central knows.
+ */
+export async function recordDelivery(
+  leader: SealingLeader,
+  node: string,
+  { path, task, delivery }: Progress,
+): Promise<void> {
+  if (delivery === undefined) return
+  const isNews = (view: StateView): boolean => {
+    const stack = contextAt(view, stackAddress(path))
+    if (stack?.runner?.node !== node || isSame(stack.delivery, delivery)) return false
+    return stack.task === null ? stack.delivery?.commit === delivery.commit : stack.task.id === task
+  }
+  if (!isNews(leader.view)) return
+  await leader.submit(({ view }) => {
+    const open = contextAt(view, stackAddress(path))?.task?.id ?? null
+    const events = isNews(view) ? [{ type: 'DELIVERED', delivery } as const] : []
+    return { input: factsInput({ path, task: open, events }) }
+  })
+}
+
+function isSame(known: Delivery | undefined, seen: Delivery): boolean {
+  return digestOf((known ?? null) as unknown as CborValue) === digestOf(seen as unknown as CborValue)
+}

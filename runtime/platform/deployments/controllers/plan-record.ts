@@ -1,0 +1,154 @@
+// What central records of a runner's plan, and what it adds to that plan for the reviewer.
+
+import { type Order, type StackContext, type StackPlan, totalOf } from '../../../../actors/stack/context.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { changesText, countChanges, type PlanNote } from '../../../../actors/vocabulary/engine-plan.ts'
+import type { Preparation } from '../../../core/leader/leader.ts'
+import { groupsLayering } from '../../../core/leader/lookups.ts'
+import { sealedCopy, whyPushIsRisky } from '../order-flags.ts'
+import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
+import { approvalsAt } from '../commands.ts'
+import { personOf } from '../../../core/governance/person.ts'
+import type { Blob } from '../../../journal/journal.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { PlanResult } from '../../../network/links/runner-protocol.ts'
+
+/** The stack keeps the first changes and notes of a plan. The plan's blob has all of them. */
+export const CHANGES_KEPT_MAX = 50
+const NOTES_KEPT_MAX = 10
+const NAMES_SHOWN_MAX = 10
+
+/** The plan of an order, with the notes that only central can write. */
+export function reviewedPlan(
+  view: StateView,
+  { path, order, stack }: { path: string; order: Order; stack: StackContext | undefined },
+  result: PlanResult,
+): PlanResult & { readonly withdraws: readonly string[] } {
+  const withdraws = stack === undefined ? [] : withdrawnBy(view, stack, order, result)
+  const names = withdraws.slice(0, NAMES_SHOWN_MAX).join(', ')
+  const isAutomatic = order.isUpgrade === true || order.follows !== undefined
+  // An adopted state stays for later orders, until one of them is applied.
+  const isAdoption = Boolean(order.state ?? order.flags?.adopt ?? (stack?.touched === null && stack.state))
+  const newer = stack?.newerState
+  const notes = [
+    withdraws.length > 0 && hold(`The change removes outputs that a group uses: ${names}.`),
+    order.flags?.replace &&
+      hold(`The operation uses --replace ${order.flags.replace.slice(0, 3).join(', ')}.`),
+    order.flags?.forceConflicts && hold('The operation uses --force-conflicts.'),
+    isAdoption && totalOf(result.counts) > 0 && hold('The plan changes the infrastructure that it adopts.'),
+    newer &&
+      order.to !== 'push' &&
+      newer.lease !== stack?.lease &&
+      hold(
+        `The plan uses an outdated state. The latest state was too large to copy from ${newer.on}, where it is in the file state or state.lease-${newer.lease}.`,
+      ),
+    isAutomatic &&
+      stack?.unlooked &&
+      warning(
+        `The drift check before this automatic change failed, so the plan may also revert manual changes: ${stack.unlooked.why}`,
+      ),
+    !changesNothing(order, stack, result) && outputsHold(view, path, order),
+  ].filter(note => typeof note === 'object' && note !== null)
+  const all = [...notes, ...(result.notes ?? [])]
+  return { ...result, ...(all.length > 0 && { notes: all }), withdraws }
+}
+
+/** A push changes no resource. The runner's plan only proves that the engine can read the new state. */
+export function pushPlan(preparation: Preparation, stack: StackContext, result: PlanResult): PlanResult {
+  const { counts, changes, text } = result
+  const risk = whyPushIsRisky(preparation, stack)
+  const next = totalOf(counts) === 0 ? 'change nothing' : changesText(changes, totalOf(counts))
+  const note: PlanNote = {
+    kind: 'import',
+    text: `The push replaces the engine state and changes no resources. The next operation would ${next}.`,
+  }
+  return {
+    is: 'planned',
+    counts: countChanges([]),
+    changes: [],
+    text: `The push only replaces the state. With the new state, the engine plans these changes for the next operation:\n\n${text}`,
+    notes: risk ? [hold(risk), note] : [note],
+  }
+}
+
+export function planRecord(
+  view: StateView,
+  stack: StackContext,
+  task: string,
+  result: PlanResult & { readonly withdraws?: readonly string[] },
+): { readonly plan: StackPlan; readonly blob: Blob } {
+  const { counts, changes, text, notes = [], unmasked, withdraws = [] } = result
+  const content = { task, counts, changes, text, ...(notes.length > 0 && { notes }) }
+  const bytes = encodeCanonical({ ...content, ...(unmasked && { unmasked }) } as unknown as CborValue)
+  const blob = { digest: digestOfBytes(bytes), bytes }
+  const holdsFirst = notes.toSorted((a, b) => Number(!a.needsApproval) - Number(!b.needsApproval))
+  const plan = {
+    task,
+    digest: blob.digest,
+    counts,
+    changes: changes.slice(0, CHANGES_KEPT_MAX),
+    ...(notes.length > 0 && { notes: holdsFirst.slice(0, NOTES_KEPT_MAX) }),
+    ...(withdraws.length > 0 && { withdraws }),
+    ...(unmasked && { keyId: sealedCopy(unmasked).copy.keyId }),
+    needed: changesNothing(stack.order, stack, result) ? 0 : approvalsAt(view, stack.path),
+    approvals: [],
+  }
+  return { blob, plan }
+}
+
+/** The current outputs that are not among `names`, if a group would still layer the deployment's path. */
+export function missingOutputs(
+  view: StateView,
+  { path, outputs }: StackContext,
+  order: Order,
+  names: readonly string[],
+): readonly string[] {
+  if (order.to === 'destroy' || order.to === 'push') return []
+  const isUsed = groupsLayering(view, path).some(
+    ({ name }) => !outputs.layered.includes(name) || order.spec.for?.includes(name),
+  )
+  const kept = new Set(names)
+  return isUsed ? outputs.keys.filter(key => !kept.has(key)) : []
+}
+
+/** An output that the engine could not predict turns out missing only after the apply. The next plan then names it. */
+function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outputNames }: PlanResult) {
+  const missing = stack.touched?.inputs === order.inputs ? stack.missingOutputs : undefined
+  const names = outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ?? stack.outputs.keys
+  return missingOutputs(
+    view,
+    stack,
+    order,
+    names.filter(key => !missing?.includes(key)),
+  )
+}
+
+/** An order that changes no resource may still change the state, the outputs or the groups that get them. */
+function changesNothing(order: Order | null, stack: StackContext | undefined, result: PlanResult): boolean {
+  return (
+    totalOf(result.counts) === 0 &&
+    !result.notes?.some(({ kind, needsApproval }) => needsApproval || !['warning', 'hook'].includes(kind)) &&
+    order?.to !== 'destroy' &&
+    order?.digest === stack?.applied?.digest &&
+    order?.given === stack?.applied?.given
+  )
+}
+
+/** Upgrades and changed inputs place orders that no person's access check has seen. */
+function outputsHold(view: StateView, path: string, order: Order): PlanNote | undefined {
+  const isByOperator = order.follows === undefined && personOf(view, order.askedBy ?? order.by).isOperator
+  if (isByOperator || checkOutputs(view, { path, order }) === undefined) return undefined
+  return hold(
+    'The outputs reach a group that another Namespace protects. Only an operator can promote this plan.',
+  )
+}
+
+function warning(text: string): PlanNote {
+  return { kind: 'warning', text }
+}
+
+function hold(text: string): PlanNote {
+  return { ...warning(text), needsApproval: true }
+}

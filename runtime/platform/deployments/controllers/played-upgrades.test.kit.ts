@@ -1,0 +1,86 @@
+import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
+import type { UpgradeAction, UpgradeWish } from '../../../core/contract/upgrade-views.ts'
+import { FIRST, type TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
+import { createDeploymentReads } from '../reads/deployment-reads.ts'
+import { createUpgradeReads } from '../reads/upgrade-reads.ts'
+import { upgradeWrites } from '../writes/upgrade-writes.ts'
+import { deploymentConditions } from './deployment-conditions.ts'
+import { manifest, playedPlatform } from './played-platform.test.kit.ts'
+
+export function db(path: string, chosen: object = {}, more: object = {}): string {
+  return manifest('Deployment', { path }, { uses: 'db', with: chosen, ...more })
+}
+
+/** A version of `db`. The played runner acts on the defaults of its form: `fail: 'apply'`, or another `size`. */
+export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'waves' } }): string {
+  const properties = Object.fromEntries(
+    Object.entries(defaults).map(([name, value]) => [name, { default: value }]),
+  )
+  const form = { properties, additionalProperties: true }
+  return manifest(
+    'Offer',
+    { name: 'db' },
+    { form, engines: [{ script: '/db', runners: 'runners' }], ...more },
+  )
+}
+
+/** A played platform with the offer `db` at version 1, whose upgrades go by a gradual policy with these options. */
+export async function playedUpgrades(t: TeardownContext, options: object, given?: TestEngine) {
+  const platform = await playedPlatform(t, given, ['script', 'kubernetes'], true)
+  const { leader, clock } = platform.engine
+  const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
+  await platform.apply(policy + dbOffer({ release: 1 }))
+  const reads = createUpgradeReads(leader, () => ({ wallMs: 0, timeMs: 0 }))
+  const ofDeployments = createDeploymentReads(leader, new DecodedBlobs(digest => leader.getBlob(digest)))
+  return {
+    ...platform,
+    inCatalog: () => ofDeployments.catalog({ limit: 100 }).items.find(({ name }) => name === 'db'),
+    upgradeReads: reads,
+    upgrade: () => reads.upgrade('db'),
+    alerts: () =>
+      deploymentConditions(clock).flatMap(({ kind, look }) =>
+        look(leader.view)?.map(({ subject }) => `${kind} ${subject}`),
+      ),
+    /** The paths that run a version. */
+    on: (version: number, paths: readonly string[]) =>
+      paths.filter(path => platform.stack(path)?.applied?.offer.version === version),
+    async steerUpgrade(action: UpgradeAction, by = FIRST, wish?: UpgradeWish): Promise<void> {
+      await upgradeWrites({ leader }).steerUpgrade('db', action, by, wish)
+      await platform.settle()
+    },
+    async pass(hours: number): Promise<void> {
+      clock.advanceBy(hours * 3_600_000)
+      await platform.settle()
+    },
+  }
+}
+
+/** Every way through the charts of an upgrade and of a turn, for the golden journal. */
+export async function tellUpgrades(engine: TestEngine): Promise<void> {
+  const ends: (() => unknown)[] = []
+  const options = { waves: [1, '100%'], promote: 'manual', failureBudget: 0 }
+  const { apply, steer, steerUpgrade, pass, remove } = await playedUpgrades(
+    { teardown: end => void ends.push(end) },
+    options,
+    engine,
+  )
+  await apply(
+    db('/up/a', {}, { upgrade: 'first' }) + db('/up/b', { size: 1 }) + db('/up/c', { size: 1, odd: 1 }),
+  )
+  await apply(dbOffer({ release: 2, fail: 'apply' }))
+  await apply(dbOffer({ release: 3, size: 3 }))
+  await pass(1)
+  await steerUpgrade('promote')
+  await steer('promote', '/up/a')
+  for (const action of ['pause', 'resume', 'promote', 'promote', 'undo'] as const) await steerUpgrade(action)
+  await steer('abort', '/up/a')
+  await steerUpgrade('retry')
+  const closed = { properties: { size: { default: 4 } } }
+  await apply(dbOffer({}, { form: closed, upgrade: { policy: 'waves' } }))
+  await steer('abort', '/up/a')
+  for (const action of ['promote', 'promote'] as const) await steerUpgrade(action)
+  await remove('/up/c')
+  await steer('promote', '/up/c')
+  for (const end of ends) await end()
+}

@@ -1,0 +1,315 @@
+import { specOfSelector } from '../../../core/leader/selection.ts'
+import {
+  type GivenOut,
+  type Order,
+  type StackContext,
+  type StackEvent,
+  totalOf,
+} from '../../../../actors/stack/context.ts'
+import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { digestOf, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { countChanges, diagnosticText } from '../../../../actors/vocabulary/engine-plan.ts'
+import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
+import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
+import type { Preparation, Prepared, SealingLeader } from '../../../core/leader/leader.ts'
+import { groupNamed, groupsLayering } from '../../../core/leader/lookups.ts'
+import type { OfferContent } from '../orders.ts'
+import { type JobRequest, prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
+import { resolveOrder } from '../resolve-order.ts'
+import {
+  type DeclareBody,
+  OUTPUTS_ACTION,
+  WITHDRAW_ACTION,
+} from '../../../core/leader/commands/declare-body.ts'
+import type { StackFacts } from '../commands.ts'
+import { denialsOf, denialText, planForRules } from '../../rules/rules.ts'
+import { sameBehind } from '../../../core/governance/seal-entries.ts'
+import type { Blob } from '../../../journal/journal.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { Input } from '../../../core/kernel/input.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import {
+  DIAGNOSTICS_MAX,
+  type PlanResult,
+  type Progress,
+  type TaskResult,
+} from '../../../network/links/runner-protocol.ts'
+import { checkEntries } from '../../../core/manifest/check-entries.ts'
+import type { Entries, GroupDocument, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import type { PlanToJudge } from '../../../core/manifest/rule-expression.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import type { Random } from '../../../lib/ports/random.ts'
+import { newId } from '../../../server/central/writes/writes-context.ts'
+import { ownerField } from '../../../core/governance/access.ts'
+import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
+import { sealedCopy } from '../order-flags.ts'
+
+/** Characters of the digest of an output that the state keeps. */
+const MARK_LENGTH = 16
+const ORIGIN = { file: 'outputs', line: 1 }
+
+/** One event of a stack, with what has to be durable beside it. */
+type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
+
+export function factsInput(facts: StackFacts): Input {
+  return { route: 'stack-facts', by: 'system', scopes: ['system'], body: facts as unknown as CborValue }
+}
+
+/** Makes one record of a runner's report: its log, its state, its result, and the outputs as a version. */
+export async function recordProgress(
+  {
+    leader,
+    clock,
+    random,
+  }: { readonly leader: SealingLeader; readonly clock: Clock; readonly random: Random },
+  node: string,
+  { path, task, log, state, isStateTooLarge, kept, result }: Progress,
+): Promise<void> {
+  const requestOf = (): JobRequest => ({
+    id: newId(clock, random),
+    caller: { principal: 'system', scopes: ['admin'] },
+    action: OUTPUTS_ACTION,
+    options: {},
+  })
+  const request = requestOf()
+  await leader.submit((preparation): Prepared => {
+    const stack = contextAt(preparation.view, stackAddress(path))
+    if (stack?.task?.id !== task || stack.runner?.node !== node)
+      return { input: factsInput({ path, task, events: [] }) }
+    const lines = blobOf(encodeCanonical({ lines: log }))
+    const facts: readonly Fact[] = [
+      ...(state === undefined ? [] : [mirrored(state)]),
+      ...(isStateTooLarge === true ? [{ event: { type: 'UNMIRRORED' } } as const] : []),
+      ...(kept === undefined ? [] : keptFiles(stack, kept)),
+      ...(result === undefined ? [] : [factOf(preparation, request, stack, result)]),
+    ]
+    const declare = facts.at(-1)?.declare
+    const events = facts.map(({ event }) => event)
+    return {
+      input: factsInput({ path, task, events, log: lines.digest, ...(declare !== undefined && { declare }) }),
+      blobs: [lines, ...facts.flatMap(({ blobs = [] }) => blobs)],
+    }
+  })
+  if (!isLeftEmpty(leader.view, path)) return
+  const removal = requestOf()
+  // Somebody may have written there meanwhile: then it stays.
+  const version = contextAt(leader.view, configSetAddress(path))?.head.version
+  await leader.submit(preparation => prepareDeleteSet(preparation, removal, path, version, false))
+}
+
+/** Gives an order the outputs that it refers to, or lets it fail with the reason why they do not fit. */
+export function recordResolution(leader: SealingLeader, path: string, task: string): Promise<unknown> {
+  return leader.submit(preparation => {
+    const order = contextAt(preparation.view, stackAddress(path))?.order ?? null
+    const events = order === null ? [] : [resolutionOf(preparation, path, order)]
+    return { input: factsInput({ path, task, events }) }
+  })
+}
+
+export function resolutionOf(
+  preparation: Preparation,
+  path: string,
+  order: Order,
+  offer?: OfferContent,
+): Extract<StackEvent, { readonly type: 'RESOLVED' | 'FAILED' }> {
+  try {
+    return { type: 'RESOLVED', ...resolveOrder(preparation, path, order, offer) }
+  } catch (thrown) {
+    if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+    return { type: 'FAILED', diagnostics: [{ summary: thrown.message }] }
+  }
+}
+
+/** A preview as people get it. One of what runs says whether that has drifted, and that is recorded. */
+export async function recordPreview(
+  leader: SealingLeader,
+  { path, order, id, stack }: { path: string; order: Order; id: string; stack: StackContext | undefined },
+  result: TaskResult,
+): Promise<EnginePreview & Pick<PlanResult, 'unmasked'>> {
+  if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
+  if (result.is !== 'planned') return { path, unplanned: 'the runner did not return a plan' }
+  const isDrifted = totalOf(result.counts) > 0
+  const isNews = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
+  if (isNews && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
+    await leader.submit(({ view }) => {
+      const { plan, blob } = planRecord(view, stack, id, result)
+      // An apply since the copy was taken has moved the state.
+      const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
+      const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null, for: 'diff' } as const] : []
+      return { input: factsInput({ path, task: null, events }), blobs: [blob] }
+    })
+  const { counts, changes, text, notes, unmasked } = reviewedPlan(leader.view, { path, order, stack }, result)
+  return { path, counts, changes, text, ...(notes && { notes }), ...(unmasked && { unmasked }) }
+}
+
+/**
+ * The failure of an apply that a rule denies just before it would go to its runner. Rules may have changed while its
+ * plan waited for a promotion, a thaw or a runner.
+ */
+export function deniedApply(preparation: Preparation, path: string): StackEvent | undefined {
+  const { view, blob } = preparation
+  const stack = contextAt(view, stackAddress(path))
+  if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
+  const { digest } = stack.plan
+  return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as PlanToJudge)
+}
+
+function deniedPlan(
+  preparation: Preparation,
+  { path, order }: StackContext,
+  plan: () => PlanToJudge,
+): StackEvent | undefined {
+  // A rule that protects a deployment from a destroy protects it from being forgotten, too.
+  const loss = [{ address: path, action: 'destroy' }] as const
+  const judged = order?.isForgetting
+    ? () => ({ counts: countChanges(loss), changes: loss })
+    : () => planForRules(preparation, path, plan())
+  const denials = order === null ? [] : denialsOf(preparation, { path, order }, judged)
+  const diagnostics = denials.slice(0, DIAGNOSTICS_MAX).map(denial => ({ summary: denialText(denial) }))
+  return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
+}
+
+function mirrored(text: string): Fact {
+  const { copy, blob } = sealedCopy(text)
+  return { event: { type: 'MIRRORED', state: copy }, blobs: [blob] }
+}
+
+function keptFiles({ kept }: StackContext, text: string): readonly Fact[] {
+  if (text === '') return kept ? [{ event: { type: 'KEPT', kept: null } }] : []
+  const { copy, blob } = sealedCopy(text)
+  return copy.digest === kept?.digest ? [] : [{ event: { type: 'KEPT', kept: copy }, blobs: [blob] }]
+}
+
+function factOf(
+  preparation: Preparation,
+  request: JobRequest,
+  stack: StackContext,
+  result: TaskResult,
+): Fact {
+  const isPlan = stack.task?.do === 'plan'
+  if (result.is === 'done' && !isPlan) return done(preparation, request, stack, result.outputs)
+  if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
+  if (result.is === 'cut-off' && !isPlan)
+    return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
+  if (result.is === 'planned' && isPlan && stack.order !== null) {
+    const { path, order } = stack
+    const made = order.to === 'push' ? pushPlan(preparation, stack, result) : result
+    const reviewed = reviewedPlan(preparation.view, { path, order, stack }, made)
+    const denied = deniedPlan(preparation, stack, () => reviewed)
+    if (denied !== undefined) return { event: denied }
+    const { plan, blob } = planRecord(preparation.view, stack, stack.task.id, reviewed)
+    return { event: { type: 'PLANNED', plan }, blobs: [blob] }
+  }
+  return {
+    event: {
+      type: 'FAILED',
+      diagnostics: [{ summary: 'the runner returned a result for a different step' }],
+    },
+  }
+}
+
+/** The outputs take the place of those before; entries that people added at the path stay. */
+function done(preparation: Preparation, request: JobRequest, stack: StackContext, bytes: Uint8Array): Fact {
+  const { path, order, outputs: before } = stack
+  try {
+    const outputs = entriesIn(bytes)
+    const missing = order === null ? [] : missingOutputs(preparation.view, stack, order, Object.keys(outputs))
+    if (missing.some(key => !stack.plan?.withdraws?.includes(key)))
+      return { event: { type: 'OUTPUTS_MISSING', keys: missing } }
+    const head = declaredSet(preparation, path)
+    const kept = Object.entries(head.entries).filter(([key]) => !before.keys.includes(key))
+    const isSame = sameBehind(preparation.seals, path)
+    const taken = kept.find(
+      ([key, value]) => Object.hasOwn(outputs, key) && !isSame(key, value, outputs[key] ?? null),
+    )
+    if (taken !== undefined)
+      throw new KonorError(
+        'KONOR_ENGINE_IN_USE',
+        `${path} already has the key ${taken[0]}: remove the key, or set a prefix on the deployment`,
+      )
+    const entries = { ...Object.fromEntries(kept), ...outputs }
+    const isDestroy = order?.to === 'destroy'
+    const { layered, groups } = relayered(preparation.view, stack, isDestroy ? [] : (order?.spec.for ?? []))
+    const set: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin: ORIGIN }
+    const { input, blobs = [] } = prepareApply(
+      preparation,
+      isDestroy ? { ...request, action: WITHDRAW_ACTION } : request,
+      [...(isDestroy && head.deleted ? [] : [set]), ...groups],
+    )
+    const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
+    const given: GivenOut = {
+      keys: Object.keys(outputs).sort(),
+      marks: Object.fromEntries(
+        Object.entries(outputs).map(([key, value]) => [key, digestOf(value).slice(0, MARK_LENGTH)]),
+      ),
+      layered,
+      job: isNew ? request.id : before.job,
+    }
+    return {
+      event: { type: 'DONE', outputs: given, refused: null },
+      ...(isNew && { declare: input.body, blobs }),
+    }
+  } catch (thrown) {
+    if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+    return { event: { type: 'DONE', outputs: before, refused: thrown.message } }
+  }
+}
+
+function entriesIn(bytes: Uint8Array): Entries {
+  const outputs = decodeCanonical(bytes)
+  const isMap = typeof outputs === 'object' && outputs !== null && !Array.isArray(outputs)
+  const [problem] = isMap ? checkEntries(outputs as Entries) : [{ pointer: '/', message: 'expected a map' }]
+  if (problem === undefined) return outputs as Entries
+  throw new KonorError('KONOR_ENGINE_INVALID', `${problem.pointer} ${problem.message}`)
+}
+
+/**
+ * The groups that gain or lose the path. It comes first among their sets, so it overrides nothing that a program reads
+ * already. A group that listed the path itself keeps it.
+ */
+function relayered(view: StateView, { path, outputs }: StackContext, wanted: readonly string[]) {
+  const groups: GroupDocument[] = []
+  const layered: string[] = []
+  for (const name of new Set([...wanted, ...outputs.layered])) {
+    const group = groupNamed(view, name)
+    if (group === undefined) continue
+    const { policy, labels, absentAfter, processes } = group
+    const [has, wants] = [group.sets.includes(path), wanted.includes(name)]
+    if (wants && (!has || outputs.layered.includes(name))) layered.push(name)
+    const sets = wants ? [path, ...group.sets] : group.sets.filter(one => one !== path)
+    if (has === wants || sets.length === 0) continue
+    const traits = { ...(absentAfter !== undefined && { absentAfter }), ...(processes && { processes }) }
+    groups.push({
+      kind: 'Group',
+      name,
+      ...ownerField(group),
+      labels,
+      sets,
+      policy,
+      ...traits,
+      ...specOfSelector(group.selector),
+      origin: ORIGIN,
+    })
+  }
+  return { groups, layered }
+}
+
+/** Whether a deployment is gone, and has left a ConfigSet without entries that no group lists. */
+function isLeftEmpty(view: StateView, path: string): boolean {
+  const head = contextAt(view, configSetAddress(path))?.head
+  const isEmpty = head !== undefined && !head.deleted && head.keys === 0
+  return (
+    isEmpty &&
+    view.get(stackAddress(path)) === undefined &&
+    !groupsLayering(view, path).some(({ sets }) => sets.includes(path))
+  )
+}
+
+function blobOf(bytes: Uint8Array): Blob {
+  return { digest: digestOfBytes(bytes), bytes }
+}

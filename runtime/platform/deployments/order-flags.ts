@@ -1,0 +1,133 @@
+// `--state`, `--adopt`, `--replace`, `--force-conflicts` and `konor state push`.
+
+import type { Order, SealedCopy, StackContext } from '../../../actors/stack/context.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { CLUSTER_ENGINES, type EngineName, type OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { OrderOptions } from '../../core/contract/writes.ts'
+import type { Blob } from '../../journal/journal.ts'
+import { contextAt } from '../../core/kernel/actor-record.ts'
+import { type RunnerFeature, STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
+import { openPart, sealPart } from '../../lib/sealing/engine-state.ts'
+import { stateScope } from '../../lib/sealing/seals.ts'
+import type { Preparation } from '../../core/leader/leader.ts'
+import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
+import type { PreparedOrder } from '../../core/leader/module.ts'
+
+const FLAG_ENGINES: Readonly<Record<keyof OrderFlags, { flag: string; engines: readonly EngineName[] }>> = {
+  replace: { flag: '--replace', engines: ['terraform', 'pulumi', ...CLUSTER_ENGINES] },
+  forceConflicts: { flag: '--force-conflicts', engines: CLUSTER_ENGINES },
+  adopt: { flag: '--adopt', engines: ['helm'] },
+}
+
+/** Throws if the options do not fit the deployment. */
+export function withOrderOptions(
+  preparation: Preparation,
+  { path, order }: PlacedOrder,
+  { state: bytes, ...given }: OrderOptions = {},
+): PreparedOrder {
+  const stack = contextAt(preparation.view, stackAddress(path))
+  // An adoption lasts until it succeeds. Otherwise a corrected order would install a second release.
+  const pending = stack?.applied === null ? stack.declared.flags?.adopt : undefined
+  const flags: OrderFlags = { ...(pending !== undefined && { adopt: pending }), ...given }
+  for (const name of Object.keys(flags)) refuseUnfitFlag(order, name as keyof OrderFlags)
+  if (given.adopt !== undefined && stack?.applied)
+    throw notPossible(
+      `${path} has a Helm release already. Adopt at another path, or first run: konor delete deployment ${path}`,
+    )
+  const flagged = Object.keys(flags).length === 0 ? order : { ...order, flags }
+  if (bytes === undefined) return { path, order: flagged }
+  if (stack?.touched)
+    throw notPossible(
+      `${path} has been applied already. Replace its state with: konor state push ${path} FILE`,
+    )
+  const { copy, blob } = sealedState(preparation, path, order.engine, bytes)
+  return { path, order: { ...flagged, state: copy }, blob }
+}
+
+/** An order as a later order or a drift check repeats it. */
+export function withoutOrderOptions({ flags: _flags, state: _state, ...order }: Order): Order {
+  return order
+}
+
+function refuseUnfitFlag({ engine, options, spec }: Order, name: keyof OrderFlags): void {
+  const { flag, engines } = FLAG_ENGINES[name]
+  if (!engines.includes(engine))
+    throw notPossible(`${flag} works with ${engines.join(', ')}. The offer ${spec.uses} uses ${engine}`)
+  if (options?.deliver !== undefined)
+    throw notPossible(`${flag} does not work with the offer ${spec.uses}, which delivers through Git`)
+}
+
+export function sealedState(
+  { seals }: Preparation,
+  path: string,
+  engine: EngineName,
+  bytes: Uint8Array,
+): { readonly copy: SealedCopy; readonly blob: Blob } {
+  if (bytes.length === 0) throw invalid('the state is empty')
+  if (engine === 'terraform' && terraformHeader(bytes) === undefined)
+    throw invalid('this is not a Terraform state. Expected the JSON that `terraform state pull` prints')
+  const text = sealPart(seals.keysOf(stateScope(path)), 'state', bytes)
+  if (text.length > STATE_LENGTH_MAX) throw invalid('the state is larger than 6 MiB after compression')
+  return sealedCopy(text)
+}
+
+export function sealedCopy(text: string): { readonly copy: SealedCopy; readonly blob: Blob } {
+  const bytes = Buffer.from(text)
+  const [digest, [, keyId = '']] = [digestOfBytes(bytes), text.split('.', 2)]
+  return { copy: { digest, keyId: keyId.slice(0, 16) }, blob: { digest, bytes } }
+}
+
+export function openedState(
+  { seals, blob }: Preparation,
+  path: string,
+  copy: SealedCopy,
+): Buffer | undefined {
+  return openPart(seals.keysOf(stateScope(path)), 'state', Buffer.from(blob(copy.digest)).toString())
+}
+
+/** The cases in which `terraform state push` demands `-force`. */
+export function whyPushIsRisky(preparation: Preparation, stack: StackContext): string | undefined {
+  const { path, order, state } = stack
+  if (order?.engine !== 'terraform' || order.state === undefined || state === null) return undefined
+  const [before, after] = [state, order.state].map(copy =>
+    terraformHeader(openedState(preparation, path, copy) ?? new Uint8Array()),
+  )
+  if (before === undefined || after === undefined) return undefined
+  if (before.lineage !== after.lineage) return 'The new state has a different lineage than the current state.'
+  if (after.serial > before.serial || after.json === before.json) return undefined
+  if (after.serial === before.serial)
+    return `The new state differs from the current state, but has the same serial ${after.serial}. An apply may have run since the pull.`
+  return `The new state (serial ${after.serial}) is older than the current state (serial ${before.serial}).`
+}
+
+/** An encrypted OpenTofu state has these two fields in clear text, too. */
+function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number; json: string } | undefined {
+  try {
+    const state = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>
+    const { lineage, serial } = state
+    return typeof lineage === 'string' && typeof serial === 'number'
+      ? { lineage, serial, json: JSON.stringify(state) }
+      : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function notPossible(message: string): KonorError {
+  return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { help: 'Nothing was changed.' })
+}
+
+function invalid(message: string): KonorError {
+  return new KonorError('KONOR_ENGINE_INVALID', message, { help: 'Nothing was changed.' })
+}
+
+/** An older runner would ignore these parts of an order, and do something else. */
+export function featuresFor(
+  { flags, options, state }: Order,
+  stack: StackContext | undefined,
+): readonly RunnerFeature[] {
+  const isNew = Boolean(flags ?? state ?? stack?.hasAdopted ?? stack?.kept)
+  return [...(isNew ? ['flags' as const] : []), ...(options?.binary ? [options.binary] : [])]
+}

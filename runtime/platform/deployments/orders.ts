@@ -1,0 +1,328 @@
+import { posix } from 'node:path'
+import type { KeyEdit } from '../../../actors/job/context.ts'
+import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/context.ts'
+import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { stackAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hiddenAt, isOfferedTo, kept } from '../../core/governance/reader.ts'
+import { sameBehind } from '../../core/governance/seal-entries.ts'
+import { contextAt } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { referencesIn } from '../../core/manifest/output-references.ts'
+import {
+  type Entries,
+  type Labels,
+  type ManifestDocument,
+  type PlainDocument,
+  plainOf,
+} from '../../core/manifest/manifest-document.ts'
+import {
+  declaredDocument,
+  declaredSet,
+  documentContent,
+  documentDigest,
+} from '../../core/leader/documents-to-changes.ts'
+import { acceptedValues, refuseUnfitValues, withDefaults } from '../offers/form-values.ts'
+import type { Preparation } from '../../core/leader/leader.ts'
+import { groupNamed } from '../../core/leader/lookups.ts'
+import { withReferencesChecked } from './references.ts'
+import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
+import type { OrderOptions } from '../../core/contract/writes.ts'
+import { pointerOf } from '../../core/manifest/json-pointer.ts'
+import { overriddenChoice } from '../offers/fixed-values.ts'
+import { withOrderOptions } from './order-flags.ts'
+import type { PreparedOrder } from '../../core/leader/module.ts'
+import { labelsAbove } from '../rules/rules.ts'
+
+/** One version of an offer, as its blob holds it. */
+export interface OfferContent {
+  readonly spec: OfferSpec
+  readonly files?: Readonly<Record<string, Uint8Array>>
+}
+
+/** A manifest may order the same offer a thousand times, and an offer has megabytes. */
+const decodedOffers = new WeakMap<Uint8Array, OfferContent>()
+
+type OfferVersion = Order['offer'] & OfferContent
+
+/**
+ * What the Deployments among `documents` order, also those that are declared already: the same again is planned again,
+ * which finds drift. Throws what the person who orders has to mend.
+ */
+export function ordersOf(
+  preparation: Preparation,
+  { job, by }: { readonly job: string; readonly by: string },
+  documents: readonly ManifestDocument[],
+  options?: OrderOptions,
+): readonly PreparedOrder[] {
+  const orders = plainOf(documents, 'deployment').map(one =>
+    orderOf(preparation, { job, by }, one, documents),
+  )
+  return withReferencesChecked(preparation.view, by, orders).map(one =>
+    withOrderOptions(preparation, one, options),
+  )
+}
+
+/** What one Deployment among `documents` orders. Its references are not checked yet. */
+export function orderOf(
+  preparation: Preparation,
+  { job, by }: { readonly job: string; readonly by: string },
+  { name: path, labels, spec: given }: PlainDocument,
+  documents: readonly ManifestDocument[],
+  checkForm = refuseUnfitValues,
+): PlacedOrder {
+  if (hiddenAt(preparation.view, by, path)) throw kept(path)
+  const spec = given as unknown as DeploymentSpec
+  const stack = contextAt(preparation.view, stackAddress(path))
+  const offer = offerFor(preparation, by, spec, stack, documents)
+  const made = madeOf(preparation, { path, spec, labels }, offer, documents, checkForm)
+  const carried = upgradeUnderWay(stack, spec) !== undefined && { isUpgrade: true as const }
+  return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made, ...carried } }
+}
+
+/**
+ * What a deployment's document orders, with another version of its offer. It has no job yet. Its author stays who
+ * declared it, since rules and shares go by that person's teams. Throws as `ordersOf` does.
+ */
+export function orderAt(preparation: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
+  const { view, blob } = preparation
+  const { path, declared } = stack
+  const { by, spec, labels } = declared
+  const made = madeOf(preparation, { path, spec, labels }, { ...offerIn(blob(pin.digest)), ...pin }, [])
+  const order: Order = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
+  // References that were allowed once stay so, also when their author has left.
+  const placesOf = ({ needs = [] }: Order) => digestOf(needs.map(need => [need.path, need.output, need.at]))
+  if (placesOf(order) === placesOf(declared))
+    return { path, order: { ...order, ...(declared.needs && { needs: declared.needs }) } }
+  return withReferencesChecked(view, by, [{ path, order }])[0] ?? { path, order }
+}
+
+function madeOf(
+  { view, evaluate }: Preparation,
+  { path, spec, labels }: Pick<Order, 'spec' | 'labels'> & { readonly path: string },
+  offer: OfferVersion,
+  documents: readonly ManifestDocument[],
+  checkForm = refuseUnfitValues,
+) {
+  const stack = contextAt(view, stackAddress(path))
+  const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
+    ...labels,
+    ...labelsAbove(view, path, documents),
+  })
+  refuseOtherMaker(stack, spec.uses, engine)
+  refuseUnfitDelivery(view, stack, options?.deliver, documents)
+  if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
+    throw invalid(
+      `these labels would move the state of ${path} to other runners: restore its labels`,
+      '/metadata/labels',
+    )
+  const fixed = overriddenChoice(spec.with ?? {}, options?.values ?? {})
+  if (fixed !== undefined)
+    throw invalid(
+      `the offer ${spec.uses} has a fixed value for ${fixed.join('.')} at ${path}. Leave that field out`,
+      pointerOf(['spec', 'with', ...fixed]),
+    )
+  const { form = {} } = offer.spec
+  const values = withDefaults(form, spec.with ?? {}) as Entries
+  const { needs } = referencesIn(values)
+  checkForm(evaluate, spec.uses, form, values, { open: needs, accepted: acceptedValues(stack, offer) })
+  const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
+  const pin = { version: offer.version, digest: offer.digest }
+  return {
+    offer: pin,
+    engine,
+    module,
+    ...(options && { options }),
+    runners,
+    values,
+    inputs,
+    digest: digestOf([inputs, spec as unknown as Entries, labels]),
+    ...(needs.length > 0 && { needs }),
+  }
+}
+
+/**
+ * The open order of an upgrade, up or back. A document that is declared meanwhile gets its version, so that a pipeline
+ * does not call the upgrade off. A pin does, and `upgrade: never` does until the apply has begun.
+ */
+function upgradeUnderWay(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {
+  if (stack?.declared.isUpgrade !== true || stack.order === null || stack.isDeleting) return undefined
+  const hasBegun = stack.touched?.offer.version === stack.declared.offer.version
+  return version === undefined && (upgrade !== 'never' || hasBegun) ? stack.declared : undefined
+}
+
+/** The version that new deployments get in place of the newest, when the upgrade to that one went back. */
+export function fallbackFor(view: StateView, offer: string, newest: number): number | undefined {
+  const upgrade = contextAt(view, upgradeAddress(offer))
+  return upgrade?.to.version === newest && upgrade.back !== null ? upgrade.fallback : undefined
+}
+
+/** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */
+export function withOutputsKept(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  edited: readonly { readonly path: string }[],
+): readonly ManifestDocument[] {
+  const { view } = preparation
+  if (view.count('stack') === 0) return documents
+  return documents.map(document => {
+    if (document.kind === 'ConfigSet') {
+      const keys = contextAt(view, stackAddress(document.path))?.outputs.keys ?? []
+      // An edit starts from what runs, and must not bring back outputs that a group has refused.
+      if (keys.length === 0 || edited.some(({ path }) => path === document.path)) return document
+      const given = Object.entries(declaredSet(preparation, document.path).entries).filter(([key]) =>
+        keys.includes(key),
+      )
+      return { ...document, entries: { ...Object.fromEntries(given), ...document.entries } }
+    }
+    if (document.kind !== 'Group') return document
+    const layered = (groupNamed(view, document.name)?.sets ?? []).filter(
+      path =>
+        !document.sets.includes(path) &&
+        contextAt(view, stackAddress(path))?.outputs.layered.includes(document.name),
+    )
+    return layered.length === 0 ? document : { ...document, sets: [...layered, ...document.sets] }
+  })
+}
+
+/**
+ * Refuses a change by hand of an entry that a deployment gave out: it would pass for the engine's word. An edit is
+ * judged by the keys that it names, since it may start from an older version.
+ */
+export function refuseEditedOutputs(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  edits: readonly KeyEdit[],
+): void {
+  for (const document of documents) {
+    if (document.kind !== 'ConfigSet') continue
+    const { path, entries } = document
+    const keys = contextAt(preparation.view, stackAddress(path))?.outputs.keys ?? []
+    if (keys.length === 0) continue
+    const edit = edits.find(one => one.path === path)
+    const [head, isSame] = [declaredSet(preparation, path).entries, sameBehind(preparation.seals, path)]
+    const key = keys.find(one =>
+      edit === undefined
+        ? !isSame(one, head[one] ?? null, entries[one] ?? null)
+        : [...edit.set, ...edit.remove].includes(one),
+    )
+    if (key !== undefined)
+      throw new KonorError('KONOR_ENGINE_IN_USE', `${key} of ${path} is an output of the deployment there`, {
+        details: { path, key },
+        help: 'Change the deployment, or override the key in a later ConfigSet of the group.',
+      })
+  }
+}
+
+export function offerIn(bytes: Uint8Array): OfferContent {
+  const content = decodedOffers.get(bytes) ?? (decodeCanonical(bytes) as unknown as OfferContent)
+  decodedOffers.set(bytes, content)
+  return content
+}
+
+/** The version that is named; else that of an upgrade under way; else the one that runs; else the newest. */
+function offerFor(
+  { view, blob }: Preparation,
+  by: string,
+  spec: DeploymentSpec,
+  stack: StackContext | undefined,
+  together: readonly ManifestDocument[],
+): OfferVersion {
+  const { uses, version: named } = spec
+  const known = declaredDocument(view, 'offer', uses)
+  const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
+  // Both: an offer that comes with the order must not open the older versions of one that is for other teams.
+  const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
+  if (specs.length === 0 || !specs.every(one => isOfferedTo(view, by, one)))
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_FOUND',
+      `offer ${uses} not found in your catalog: see konor get catalog`,
+      {
+        details: { offer: uses },
+      },
+    )
+  const { versions = [] } = contextAt(view, addressNamed('offer', uses)) ?? {}
+  const isNew = coming !== undefined && documentDigest(coming) !== known?.head.digest
+  const newest = (versions[0]?.version ?? 0) + Number(isNew)
+  const own = stack?.declared.spec.uses === uses ? [stack.applied, stack.previous, stack.declared] : []
+  const present = own.length === 0 ? undefined : (upgradeUnderWay(stack, spec) ?? own[0])
+  const wanted = named ?? present?.offer.version ?? fallbackFor(view, uses, newest) ?? newest
+  if (isNew && wanted === newest)
+    return {
+      ...(documentContent(coming) as unknown as OfferContent),
+      version: newest,
+      digest: documentDigest(coming),
+    }
+  const pins: readonly (Order['offer'] | undefined)[] = [
+    ...own.map(order => order?.offer),
+    ...versions.filter(({ deleted }) => !deleted),
+  ]
+  const digest: Digest | undefined = pins.find(one => one?.version === wanted)?.digest
+  if (digest !== undefined) return { ...offerIn(blob(digest)), version: wanted, digest }
+  throw invalid(
+    `version ${wanted} of offer ${uses} does not exist or is no longer retained: the newest is ${newest}`,
+    '/spec/version',
+  )
+}
+
+function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: Labels) {
+  const choice = engines.find(({ where = {} }) =>
+    Object.entries(where).every(([name, value]) => labels[name] === value),
+  )
+  if (choice !== undefined) {
+    const { engine, module } = engineOf(choice)
+    return {
+      engine,
+      module: posix.normalize(module),
+      runners: choice.runners ?? null,
+      options: optionsOf(choice),
+    }
+  }
+  const wanted = engines.map(({ where }) => JSON.stringify(where)).join(' or ')
+  const message = `offer ${uses} requires the labels ${wanted}, but ${path} and its Namespaces have ${JSON.stringify(labels)}`
+  throw invalid(message, '/metadata/labels')
+}
+
+/** No engine reads the state of another, and another offer would take all that exists for its own. */
+function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine: string): void {
+  const adopting = stack?.state ? stack.declared : null
+  const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : adopting)
+  if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
+  const message = `${stack.path} was created from ${made.spec.uses} with ${made.engine}, and cannot change to ${uses} with ${engine}: delete it first, or choose another path`
+  throw invalid(message, '/spec/uses')
+}
+
+/** What was made one way would be left behind by another, with nobody to take it away. */
+function refuseUnfitDelivery(
+  view: StateView,
+  stack: StackContext | undefined,
+  deliver: Deliver | undefined,
+  together: readonly ManifestDocument[],
+): void {
+  const isComing = plainOf(together, 'source').some(({ name }) => name === deliver?.git)
+  if (deliver !== undefined && !isComing && declaredDocument(view, 'source', deliver.git) === undefined)
+    throw invalid(`the offer delivers to source ${deliver.git}, which does not exist`, '/spec/uses')
+  if (stack === undefined || stack.touched === null) return
+  const before = stack.touched.options?.deliver
+  const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined
+  if (before?.git === deliver?.git && before?.path === deliver?.path && !losesArgo) return
+  const way = (one: Deliver | undefined): string =>
+    one === undefined
+      ? 'applied by its runner'
+      : `delivered to ${one.path} of ${one.git}${argoOf(one) ? ' for Argo CD' : ''}`
+  throw invalid(
+    `${stack.path} is ${way(before)}, and cannot be ${way(deliver)}: delete it first`,
+    '/spec/uses',
+  )
+}
+
+function invalid(message: string, pointer: string): KonorError {
+  return new KonorError('KONOR_ENGINE_INVALID', message, {
+    errors: [{ pointer, message }],
+    help: 'Nothing was changed. Correct the deployment and try again.',
+  })
+}

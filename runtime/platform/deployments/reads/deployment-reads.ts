@@ -1,0 +1,351 @@
+import type { JobContext } from '../../../../actors/job/context.ts'
+import { planText } from '../../../../actors/stack/chart.ts'
+import { restingState } from '../../../../actors/stack/instructions.ts'
+import type { StackContext } from '../../../../actors/stack/context.ts'
+import { engineOf, type OfferSpec } from '../../../../actors/stack/offer.ts'
+import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { CLUSTER, jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { changesText, isLoss } from '../../../../actors/vocabulary/engine-plan.ts'
+import {
+  advisesFlag,
+  type DeploymentAction,
+  type DeploymentOutcome,
+  type DeploymentState,
+  type DeploymentView,
+  type EnginePlanView,
+  forgettingText,
+  isAsOrdered,
+  type OfferView,
+} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentReads } from '../../../core/contract/reads.ts'
+import type { StepView } from '../../../core/contract/views.ts'
+import { type Hold, holdOf, holdText, isDue, isOutdated, neededPaths, usersOf } from '../dependencies.ts'
+import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import { failedLook, lookedAtMs, lookEveryMs, nextLookAtMs } from '../looks.ts'
+import { groupNamed } from '../../../core/leader/lookups.ts'
+import { approvalsAt, approvalsGiven, isUnknown } from '../commands.ts'
+import { fallbackFor } from '../orders.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import type { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
+import { argoWaitText, deliveryField } from './delivery-view.ts'
+import { listDeployments } from './deployment-list.ts'
+import { notFound } from '../../../server/central/reads/look-up.ts'
+import { runnerWait } from './runner-wait.ts'
+import { pageOf } from '../../../server/central/reads/page-of.ts'
+import { behindOf } from './upgrade-words.ts'
+
+const PAST_CONFLICT = 'To continue, revert the change in Git or approve overwriting it after you run'
+const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
+
+export function createDeploymentReads(standing: PositionedState, blobs: DecodedBlobs): DeploymentReads {
+  const stackAt = (path: string): ActorRecord<'stack'> => {
+    const record = standing.view.get(stackAddress(path))
+    if (record === undefined) throw notFound('deployment', path)
+    return record
+  }
+  const viewOf = async (record: ActorRecord<'stack'>): Promise<DeploymentView> => {
+    const { path, outputs } = contextOf(record)
+    const head = contextAt(standing.view, configSetAddress(path))?.head
+    const rest = deploymentView(standing.view, record)
+    const entries = head === undefined || head.deleted ? {} : ((await blobs.get(head.digest)) as Entries)
+    const given = Object.entries(entries).filter(([key]) => outputs.keys.includes(key))
+    const overridden = await overriddenOutputs(standing.view, blobs, contextOf(record))
+    return { ...rest, outputs: Object.fromEntries(given), ...(overridden.length > 0 && { overridden }) }
+  }
+  return {
+    catalog(page, search = '', keep = () => true) {
+      const words = search.toLowerCase().split(/\s+/)
+      const items = catalogOf(standing.view, keep).filter(({ name, about }) =>
+        words.every(word => `${name} ${about}`.toLowerCase().includes(word)),
+      )
+      return pageOf({ items, keyOf: ({ name }) => name, view: one => one }, page)
+    },
+    offer(name, keep = () => true) {
+      const [found] = catalogOf(standing.view, one => one === name && keep(one))
+      if (found === undefined) throw notFound('offer', name, "list your teams' offers with konor get catalog")
+      return found
+    },
+    deployment: async path => viewOf(stackAt(path)),
+    async deployments(page, filter = {}, keep = () => true) {
+      const { view } = standing
+      const shown = view.list('stack').filter(record => keep(contextOf(record).path))
+      const all = shown.map(record => {
+        const { state } = conditionOf(view, record)
+        return { record, state, isHeld: filter.shared !== true && isHeldIn(view, state, contextOf(record)) }
+      })
+      const { items, ...rest } = listDeployments(view, all, filter, page)
+      return { items: await Promise.all(items.map(viewOf)), ...rest }
+    },
+    async deploymentPlan(path) {
+      const { plan } = contextOf(stackAt(path))
+      if (plan === null) throw notFound('plan', `of ${path}`, 'no plan has been created yet')
+      const { counts, changes, text, notes } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
+      return { path, digest: plan.digest, counts, changes, text, ...(notes && { notes }) }
+    },
+    async jobLog(id) {
+      const record = standing.view.get(jobAddress(id))
+      if (record === undefined) throw notFound('job', id, 'older jobs appear only in the audit log')
+      const parts = (contextOf(record).logs ?? []).map(async ({ digest, ...part }) => ({
+        ...part,
+        lines: (await blobs.get(digest))['lines'] as readonly string[],
+      }))
+      return { job: id, isEnded: isDone(record), parts: await Promise.all(parts) }
+    },
+  }
+}
+
+/** What a job has ordered, as outcomes and as steps. */
+export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], logs = [] }: JobContext) {
+  return stacks.map((path): { readonly outcome: DeploymentOutcome; readonly step: StepView } => {
+    const ended = stackOutcomes.find(one => one.path === path)
+    const record = ended === undefined ? view.get(stackAddress(path)) : undefined
+    const condition = record && conditionOf(view, record)
+    const reason = ended?.reason ?? (condition?.waitsFor && `waiting for ${condition.waitsFor}`)
+    const rollout = ended?.rollout ?? undefined
+    const state = ended?.outcome ?? (condition?.needsPerson === true ? 'paused' : 'running')
+    const attempts = logs.filter(part => part.path === path && part.step === 'plan').length
+    return {
+      outcome: {
+        path,
+        outcome: ended?.outcome ?? 'pending',
+        ...(reason && { reason }),
+        ...(rollout && { rollout }),
+      },
+      step: {
+        id: `deploy-${path}`,
+        kind: 'deploy',
+        target: addressNamed('deployment', path),
+        state,
+        attempts,
+      },
+    }
+  })
+}
+
+export function conditionOf(
+  view: StateView,
+  record: ActorRecord<'stack'>,
+): { readonly state: DeploymentState; readonly waitsFor?: string; readonly needsPerson: boolean } {
+  const stack = contextOf(record)
+  const { path, order, task, trouble } = stack
+  if (isUnknown(record)) return { state: 'unknown', waitsFor: unknownText(stack), needsPerson: true }
+  if (isIn(record, 'paused')) return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
+  if (task !== null) {
+    const state = order?.to === 'destroy' ? 'deleting' : 'changing'
+    const hold = task.isAssigned || order === null ? undefined : holdOf(view, path, order)
+    if (hold !== undefined)
+      return { state, waitsFor: holdText(hold), needsPerson: isHeldByPerson(view, hold) }
+    const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
+    if (frozen) return { state, waitsFor: `konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
+    const { text, needsPerson } = runnerWait(view, stack)
+    return { state, waitsFor: text + argoWaitText(stack), needsPerson }
+  }
+  if (isDue(view, stack)) {
+    const hold = holdOf(view, path, stack.declared)
+    const waitsFor = `${hold ? holdText(hold) : turnText(view, stack)}: a referenced output changed, so the deployment needs a new plan`
+    return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
+  }
+  if (trouble === null) return { state: restingState(stack), needsPerson: false }
+  const mends = `To repair the drift${isOutdated(view, stack) ? ' and apply a changed output' : ''}, run`
+  const again = 'To plan again, run'
+  const next = { drifted: mends, conflict: PAST_CONFLICT, failed: again, stopped: again }[trouble.is]
+  const retry = advisesFlag(trouble.reason) ? '' : `. ${next} konor rollout retry ${path}`
+  const waitsFor = `manual action: ${retry === '' ? trouble.reason : trouble.reason.replace(/\.$/, '')}${retry}`
+  return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
+}
+
+/** The look is no task, so nothing else would name a runner that is away. */
+function turnText(view: StateView, { declared, runner }: StackContext): string {
+  const isLookedAt = lookEveryMs(view, declared.spec.uses) !== undefined
+  return `its turn${isLookedAt && runner !== null ? ` and a drift check on ${runner.node}` : ''}`
+}
+
+/** Whether the wait ends, however far along the graph, at a deployment that no runner is about to work on. */
+function isHeldByPerson(view: StateView, first: Hold): boolean {
+  const othersIn = (hold: Hold) => (hold.is === 'used' ? hold.users.map(({ path }) => path) : [hold.path])
+  const awaited = new Set(othersIn(first))
+  for (const path of awaited) {
+    const { task = null, order = null } = contextAt(view, stackAddress(path)) ?? {}
+    if (task === null || order === null || task.isLost) return true
+    const hold = task.isAssigned ? undefined : holdOf(view, path, order)
+    for (const other of hold ? othersIn(hold) : []) awaited.add(other)
+  }
+  return false
+}
+
+/** The order that an undo brings back: what runs, where something else is declared; else what ran before. */
+export function undoOrderOf({ declared, applied, previous }: StackContext) {
+  return applied !== null && applied.digest !== declared.digest ? applied : previous
+}
+
+/** Outputs that a later ConfigSet of a group has too: its programs read that one. */
+async function overriddenOutputs(
+  view: StateView,
+  blobs: DecodedBlobs,
+  { path, declared, outputs }: StackContext,
+) {
+  const found: { group: string; by: string; keys: readonly string[] }[] = []
+  for (const group of declared.spec.for ?? []) {
+    const sets = groupNamed(view, group)?.sets ?? []
+    for (const by of sets.includes(path) ? sets.slice(sets.indexOf(path) + 1) : []) {
+      const head = contextAt(view, configSetAddress(by))?.head
+      const entries = head === undefined || head.deleted ? {} : await blobs.get(head.digest)
+      const keys = outputs.keys.filter(key => Object.hasOwn(entries, key))
+      if (keys.length > 0) found.push({ group, by, keys })
+    }
+  }
+  return found
+}
+
+function catalogOf(view: StateView, keep: (name: string) => boolean): readonly OfferView[] {
+  return view.list('offer').flatMap(record => {
+    const { name, head, spec: given } = contextOf(record)
+    const spec = given as unknown as OfferSpec
+    if (head.deleted || !keep(name)) return []
+    const { about = '', owner, for: teams = ['everyone'], form = {} } = spec
+    const engines = [...new Set(spec.engines.map(one => engineOf(one).engine))]
+    const fallback = fallbackFor(view, name, head.version)
+    const newest = {
+      version: head.version,
+      ...(fallback !== undefined && { fallback }),
+      updatedAt: isoTime(head.atMs),
+    }
+    return [{ name, about, ...(owner !== undefined && { owner }), for: teams, form, engines, ...newest }]
+  })
+}
+
+function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<DeploymentView, 'outputs'> {
+  const stack = contextOf(record)
+  const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
+  const { spec, labels, offer, engine } = declared
+  const { state, waitsFor } = conditionOf(view, record)
+  const isHeld = isHeldIn(view, state, stack)
+  const behind = behindOf(view, record)
+  const head = contextAt(view, addressNamed('deployment', path))?.head
+  return {
+    path,
+    labels,
+    uses: spec.uses,
+    version: offer.version,
+    latest: declaredDocument(view, 'offer', spec.uses)?.head.version ?? offer.version,
+    ...(stack.applied !== null && { running: stack.applied.offer.version }),
+    ...(behind && { behind }),
+    ...(spec.upgrade && { upgrade: spec.upgrade }),
+    ...(spec.version !== undefined && { pinned: true as const }),
+    with: spec.with ?? {},
+    for: spec.for ?? [],
+    share: spec.share ?? [],
+    ...(spec.prefix !== undefined && { prefix: spec.prefix }),
+    state,
+    ...(waitsFor !== undefined && { waitsFor }),
+    ...(isHeld && { held: heldText(stack) }),
+    actions: actionsOf(record),
+    engine,
+    on: stack.runner?.node ?? null,
+    plan: plan?.counts ?? NO_CHANGES,
+    ...(plan !== null && { planDigest: plan.digest }),
+    ...(plan?.notes && { notes: plan.notes }),
+    ...((state === 'failed' || state === 'conflict') &&
+      trouble !== null && { diagnostics: trouble.diagnostics }),
+    ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
+    ...deliveryField(stack),
+    needs: neededPaths(stack),
+    usedBy: usersOf(view, path).map(user => user.path),
+    job: stack.job,
+    ...(outputs.job !== null && { rollout: outputs.job }),
+    ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
+    ...looksOf(view, stack),
+    by: declared.by,
+    updatedAt: isoTime(head?.atMs ?? 0),
+  }
+}
+
+function looksOf(
+  view: StateView,
+  stack: StackContext,
+): Pick<DeploymentView, 'lookedAt' | 'nextLookAt' | 'unlooked'> {
+  const [lastMs, nextMs, failed] = [lookedAtMs(stack), nextLookAtMs(view, stack), failedLook(view, stack)]
+  return {
+    ...(lastMs > 0 && { lookedAt: isoTime(lastMs) }),
+    ...(nextMs !== undefined && { nextLookAt: isoTime(nextMs) }),
+    ...(failed && {
+      unlooked: `drift checks have been failing since ${isoTime(failed.sinceMs)}: ${failed.why}`,
+    }),
+  }
+}
+
+export function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
+  return isAsOrdered(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
+}
+
+export function heldText({ path, declared, applied }: StackContext): string {
+  return applied?.digest === declared.digest
+    ? `a referenced output changed, but the resulting plan was aborted. To try again, run konor rollout retry ${path}`
+    : `the latest change was aborted, so the previous configuration is still running. To try again, run konor rollout retry ${path}. To discard the change, run konor rollout undo ${path}`
+}
+
+function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
+  const stack = contextOf(record)
+  const possible: Readonly<Record<DeploymentAction, boolean>> = {
+    promote: isIn(record, 'paused') || isUnknown(record),
+    abort: stack.order !== null,
+    retry: isIn(record, 'idle'),
+    undo: undoOrderOf(stack) !== null,
+  }
+  return (Object.keys(possible) as DeploymentAction[]).filter(action => possible[action])
+}
+
+function unknownText({ path, doubts, plan, runner, order, next }: StackContext): string {
+  const what =
+    doubts.length > 0
+      ? `the apply on ${runner?.node} was interrupted, and the result of these changes is unknown: ${changesText(doubts)}`
+      : `${runner?.node} became unreachable during an apply, which may still be running. The plan was to ${plan && planText(plan)}`
+  const verb = order === null ? 'retry' : 'promote'
+  const does = (next ?? order)?.isForgetting ? `. Note: ${forgettingText(path)}` : ' to plan again'
+  return `manual inspection: ${what}. Remove any partly created resources, then run konor rollout ${verb} ${path}${does}`
+}
+
+function gateText(view: StateView, stack: StackContext): string {
+  const { path, plan } = stack
+  if (plan === null) return 'approval by a publisher'
+  const losses = plan.counts.replace + plan.counts.destroy
+  const needed = approvalsAt(view, path)
+  const given = approvalsGiven(view, stack, plan.approvals)
+  const who =
+    needed === 0
+      ? 'approval by a publisher'
+      : `approval ${given + 1} of ${needed}, by a publisher other than the requester`
+  if (stack.order?.isForgetting)
+    return `${who}: ${forgettingText(path)}. To approve, run konor rollout promote ${path}`
+  const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
+  const holds = (plan.notes ?? []).filter(note => note.needsApproval).slice(0, 3)
+  const why = holds.map(({ text }) => `. ${text.replace(/\.$/, '')}`).join('')
+  const nothing = stack.order?.to === 'push' ? 'replace the engine state' : 'change no resources'
+  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${reachText(view, stack)}${why}. To approve, run konor rollout promote ${path}`
+}
+
+/** Where a plan comes from, and whom a loss would concern. */
+function reachText(view: StateView, { path, order, applied, plan }: StackContext): string {
+  const isFollowing = order?.digest === applied?.digest && order?.given !== applied?.given
+  const users =
+    plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? usersOf(view, path).length : 0
+  const used = `. ${users === 1 ? '1 deployment uses' : `${users} deployments use`} its outputs (see konor get dependencies ${path})`
+  return `${isFollowing ? '. A referenced output changed' : ''}${users === 0 ? '' : used}`
+}
+
+/** What an order changes that no engine's plan shows. */
+function orderChanges({ order, applied }: StackContext): string {
+  if (order === null || applied === null || order.to === 'destroy') return ''
+  const fields = (['with', 'for', 'share', 'prefix', 'upgrade'] as const).filter(
+    field => digestOf(order.spec[field] ?? null) !== digestOf(applied.spec[field] ?? null),
+  )
+  const shown = fields.map(field => `${field} ${JSON.stringify(order.spec[field] ?? null).slice(0, 200)}`)
+  if (order.offer.version !== applied.offer.version)
+    shown.unshift(`version ${order.offer.version} of ${order.spec.uses} instead of ${applied.offer.version}`)
+  return shown.length === 0 ? '' : `. Requested settings: ${shown.join(', ')}`
+}

@@ -1,0 +1,140 @@
+import type { StackContext } from '../../../../actors/stack/context.ts'
+import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type {
+  DependenciesView,
+  DependencyEdge,
+  DependencyNode,
+  QuotaView,
+  Touched,
+} from '../../../core/contract/platform-views.ts'
+import type { PlatformReads } from '../../../core/contract/reads.ts'
+import { isUsed, neededPaths, needsOf, stepsOf, usersOf } from '../dependencies.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import { quotaAt, usedOf } from '../quotas.ts'
+import { teamsIn } from '../../../core/governance/likely-mistakes.ts'
+import { isAtLeast, namespacePaths } from '../../../core/governance/namespaces.ts'
+import { EVERYONE, memberOf } from '../../../core/governance/person.ts'
+import { rolesOf } from '../../../core/governance/reader.ts'
+import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { conditionOf, heldText, isHeldIn } from './deployment-reads.ts'
+import { notFound } from '../../../server/central/reads/look-up.ts'
+import { pageOf } from '../../../server/central/reads/page-of.ts'
+
+type Sight = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
+
+const SEES_ALL: Sight = { isShown: () => true, isOpen: () => true }
+
+export function createPlatformReads(standing: PositionedState): PlatformReads {
+  const quotas: PlatformReads['quotas'] = (page, keep = () => true) => {
+    const { view } = standing
+    const items = namespacePaths(view).filter(path => quotaAt(view, path) !== undefined && keep(path))
+    return pageOf({ items, keyOf: path => path, view: path => quotaView(view, path) }, page)
+  }
+  return {
+    dependencies: (path, sight = SEES_ALL) =>
+      path === undefined ? wholeGraph(standing.view, sight) : graphAround(standing.view, path, sight),
+    quotas,
+    teamQuotas(team, page, keep = () => true) {
+      const { view } = standing
+      refuseUnknownTeam(view, team)
+      const own = rolesOf(view, memberOf(team), false).filter(({ role }) => isAtLeast(role, 'editor'))
+      const binds = (at: string): boolean => own.some(({ path }) => `${path}/`.startsWith(`${at}/`))
+      return quotas(page, path => keep(path) && binds(path))
+    },
+    teamRoles: (team, keep = () => true) =>
+      rolesOf(standing.view, memberOf(team), false).filter(({ path }) => keep(path)),
+    quota(path) {
+      if (namespacePaths(standing.view).includes(path)) return quotaView(standing.view, path)
+      throw notFound('namespace', path, 'list the Namespaces that have a quota with konor get quotas')
+    },
+  }
+}
+
+export function refuseUnknownTeam(view: StateView, team: string): void {
+  if (team !== EVERYONE && !teamsIn(view).includes(team))
+    throw notFound('team', team, 'it has no Team resource and no API keys')
+}
+
+function quotaView(view: StateView, path: string): QuotaView {
+  const limits = Object.entries(quotaAt(view, path) ?? {}).map(([of, max]) => ({
+    of,
+    max,
+    used: usedOf(view, path, of),
+  }))
+  return { path, limits: limits.toSorted((one, other) => (one.of < other.of ? -1 : 1)) }
+}
+
+function wholeGraph(view: StateView, sight: Sight): DependenciesView {
+  const all = view
+    .list('stack')
+    .map(record => contextOf(record))
+    .filter(({ path }) => sight.isShown(path))
+  const some = all.filter(stack => needsOf(stack).length > 0 || isUsed(view, stack.path))
+  const { nodes, edges } = graphOf(
+    view,
+    some.map(({ path }) => path),
+    sight,
+  )
+  const linked = new Set(edges.flatMap(({ from, to }) => [from, to]))
+  const shown = nodes.filter(({ path, needsOthers }) => linked.has(path) || needsOthers)
+  return { nodes: shown, edges, unconnected: all.length - shown.length }
+}
+
+/** A deployment, all that it needs, and all that a change of its outputs would reach. */
+function graphAround(view: StateView, path: string, sight: Sight): DependenciesView {
+  if (view.get(stackAddress(path)) === undefined) throw notFound('deployment', path)
+  const below = stepsOf([path], one => shownNeeds(view, one, sight)).steps.keys()
+  const reached = new Set(stepsOf([path], one => usersOf(view, one).map(user => user.path)).steps.keys())
+  const { nodes, edges } = graphOf(
+    view,
+    [...below, ...reached].filter(one => sight.isShown(one)),
+    sight,
+  )
+  const shown = nodes.filter(node => reached.has(node.path))
+  const touches: Touched = {
+    deployments: shown.map(node => node.path).filter(one => one !== path),
+    groups: [...new Set(shown.flatMap(node => node.for))].sort(),
+    hasOthers: shown.length < reached.size,
+  }
+  return { nodes, edges, unconnected: 0, touches }
+}
+
+function graphOf(view: StateView, paths: readonly string[], sight: Sight) {
+  const among = new Set(paths)
+  const needed = (path: string) => shownNeeds(view, path, sight).filter(one => among.has(one))
+  const inOrder = [...stepsOf(among, needed).steps].sort(
+    ([one, step], [other, otherStep]) => step - otherStep || (one < other ? -1 : 1),
+  )
+  const edges: DependencyEdge[] = []
+  const nodes = inOrder.flatMap(([path, step]) => {
+    const record = view.get(stackAddress(path))
+    if (record === undefined) return []
+    const stack = contextOf(record)
+    const { uses, for: groups = [] } = stack.declared.spec
+    for (const to of needed(path)) edges.push({ from: path, to, outputs: outputsOf(stack, to) })
+    const { state } = conditionOf(view, record)
+    const isOpen = sight.isOpen(path)
+    const node: DependencyNode = {
+      path,
+      uses,
+      state,
+      step,
+      for: isOpen ? groups : [],
+      ...(isHeldIn(view, state, stack) && { held: heldText(stack) }),
+      ...(isOpen && neededPaths(stack).some(one => !sight.isShown(one)) && { needsOthers: true }),
+    }
+    return [node]
+  })
+  return { nodes, edges }
+}
+
+/** What a deployment refers to is a part of its order. */
+function shownNeeds(view: StateView, path: string, sight: Sight): readonly string[] {
+  const stack = sight.isOpen(path) ? contextAt(view, stackAddress(path)) : undefined
+  return stack === undefined ? [] : neededPaths(stack).filter(one => sight.isShown(one))
+}
+
+function outputsOf(stack: StackContext, path: string): readonly string[] {
+  return [...new Set(needsOf(stack).flatMap(need => (need.path === path ? need.output : [])))].sort()
+}

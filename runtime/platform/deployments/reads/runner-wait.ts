@@ -1,0 +1,57 @@
+import type { StackContext } from '../../../../actors/stack/context.ts'
+import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { mayRun, runnerAccess } from '../runner-access.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { livenessOf } from '../../../server/central/reads/look-up.ts'
+import type { RunnerFeature } from '../../../network/links/runner-protocol.ts'
+import { featuresFor } from '../order-flags.ts'
+
+const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
+  flags: '. The agent must be version 0.3.0 or later',
+  tofu: ". The offer needs tofu on the agent's PATH",
+  terraform: ". The offer needs terraform on the agent's PATH",
+}
+
+/** What a deployment with an open task waits for. The text completes "waits for". */
+export function runnerWait(
+  view: StateView,
+  stack: StackContext,
+): { readonly text: string; readonly needsPerson: boolean } {
+  const { path, order, runner } = stack
+  const usual = { text: runnerText(view, stack), needsPerson: false }
+  if (order === null || order.isForgetting) return usual
+  const access = runnerAccess(view, path, order)
+  if (access.to === 'none') return { text: `a runner group: ${access.why}`, needsPerson: true }
+  if (access.to === 'any' || (runner !== null && mayRun(view, access, runner.node))) return usual
+  const agent = `an agent with --engine ${order.engine} in the group ${access.group}`
+  if (access.to === 'operator-nodes')
+    return { text: `${agent} that joined with an operator's token. ${access.why}`, needsPerson: false }
+  const isIgnored = (node: string): boolean => !mayRun(view, access, node)
+  const members = view.listBelow(`sub/${access.group}/`).map(record => contextOf(record).node)
+  if (!members.some(isIgnored)) return usual
+  const hint = 'Nodes that joined the group while it was open to any API key need a new token'
+  return { text: `${usual.text}. ${hint}`, needsPerson: false }
+}
+
+function runnerText(view: StateView, stack: StackContext): string {
+  const { order, task, runner, touched } = stack
+  const engine = order?.engine
+  const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
+  const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
+  if (task?.isAssigned === true) {
+    const doing = task.abortedBy === null ? task.do : 'stop'
+    const status = liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`
+    return `${engine} on ${runner?.node} to ${doing}${status}`
+  }
+  const needs =
+    order === null
+      ? ''
+      : featuresFor(order, stack)
+          .map(feature => FEATURE_TEXTS[feature])
+          .join('')
+  if (touched !== null && liveness !== 'removed')
+    return `${engine} on ${runner?.node}, which has the engine state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}${needs}`
+  const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
+  return `an agent with --engine ${engine}${order?.options?.deliver ? ' and support for deliver' : ''}${groups === undefined ? '' : ` in the group ${groups}`}${needs}`
+}

@@ -1,0 +1,146 @@
+import { policyRunOf } from '../../../../actors/upgrade/chart.ts'
+import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
+import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Reach } from '../../../../actors/vocabulary/cohort.ts'
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { UpgradeReads } from '../../../core/contract/reads.ts'
+import {
+  UPGRADE_STANDINGS,
+  type UpgradeStanding,
+  type UpgradeState,
+  type UpgradeView,
+} from '../../../core/contract/upgrade-views.ts'
+import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
+import type { PositionedState } from '../../../core/leader/leader.ts'
+import { freezeOf } from '../../../core/leader/lookups.ts'
+import { upgradeActionsOf } from '../upgrades/commands.ts'
+import { upgradePolicy } from '../upgrades/upgrade-policy.ts'
+import { type Standing, standingsOf } from '../upgrades/upgrade-standing.ts'
+import { duePolicyOf, hasFailed, isVolunteers, usualPolicyOf } from '../upgrades/upgrade-waves.ts'
+import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { notFound } from '../../../server/central/reads/look-up.ts'
+import { reachText, type TimeReference } from '../../../server/central/reads/rollout-view.ts'
+import {
+  isWayBackHeld,
+  presentUpgrade,
+  type StandingCounts,
+  standingText,
+  upgradeText,
+} from './upgrade-words.ts'
+
+/** The list of deployments has them all. */
+export const UPGRADE_LISTED_MAX = 50
+
+export function createUpgradeReads(standing: PositionedState, now: () => TimeReference): UpgradeReads {
+  return {
+    upgrade(offer, { isOwner, shows } = { isOwner: true, shows: () => true }) {
+      const { view } = standing
+      const latest = declaredDocument(view, 'offer', offer)?.head.version
+      if (latest === undefined)
+        throw notFound('offer', offer, "list your teams' offers with konor get catalog")
+      const record = presentUpgrade(view, offer, latest)
+      const version = record === undefined ? latest : contextOf(record).to.version
+      const all = standingsOf(view, offer, version, record)
+      const shown = all.filter(({ stack }) => shows(stack.path))
+      const counted = isOwner ? all : shown
+      const counts = countsOf(counted)
+      const isAnyFree = all.some(({ is }) => is === 'waiting')
+      const isThrough = record !== undefined && (isIn(record, 'succeeded') || isIn(record, 'committed'))
+      const actions = upgradeActionsOf(view, offer).filter((action, _, possible) => {
+        if (action === 'start') return !possible.includes('retry') && (isAnyFree || version < latest)
+        return record !== undefined && (action !== 'retry' || isAnyFree || !isThrough)
+      })
+      const common = { offer, version, latest, counts, deployments: listed(shown, record), actions }
+      if (record === undefined) return { ...common, ...notBegun(view, offer, isAnyFree) }
+      const upgrade = contextOf(record)
+      const back = all.filter(({ is }) => is === 'going-back')
+      const isBackAtGate = back.length > 0 && back.every(isWayBackHeld)
+      return {
+        ...common,
+        state: upgrade.hold === null ? (valueOf(record) as UpgradeState) : 'paused',
+        number: upgrade.number,
+        policy: upgrade.policy.name,
+        wave: upgrade.wave?.wave ?? 0,
+        waves: wavesOf(upgrade, counted, isOwner),
+        ...upgradeText(view, record, isOwner ? counts : countsOf(all), isBackAtGate),
+        ...untilOf(view, record, now()),
+        by: upgrade.by,
+        startedAt: isoTime(upgrade.startedAtMs),
+      }
+    },
+  }
+}
+
+function countsOf(some: readonly Standing[]): StandingCounts {
+  const counts = Object.fromEntries(UPGRADE_STANDINGS.map(is => [is, 0])) as Record<UpgradeStanding, number>
+  for (const { is } of some) counts[is]++
+  return counts
+}
+
+function notBegun(view: StateView, offer: string, isAnyFree: boolean) {
+  const [policy, due] = [usualPolicyOf(view, offer), duePolicyOf(view, offer)]
+  const number = contextAt(view, upgradeAddress(offer))?.number ?? 0
+  const said = (state: UpgradeState, reason: string, needsPerson = false) =>
+    ({
+      state,
+      reason,
+      needsPerson,
+      number,
+      ...(policy !== undefined && { policy }),
+      wave: 0,
+      waves: [],
+    }) as const
+  if (!isAnyFree) return said('none', 'no deployment is both outdated and eligible for an upgrade')
+  if (due === undefined)
+    return said('none', `deployments stay on their versions until you run konor rollout start offer/${offer}`)
+  try {
+    upgradePolicy(view, due)
+    return said('pending', 'the upgrade is about to start')
+  } catch (thrown) {
+    if (!isKonorError(thrown, 'KONOR_ENGINE_INVALID')) throw thrown
+    return said('pending', thrown.message, true)
+  }
+}
+
+function listed(shown: readonly Standing[], upgrade?: ActorRecord<'upgrade'>): UpgradeView['deployments'] {
+  const rankOf = ({ is }: Standing): number => UPGRADE_STANDINGS.indexOf(is)
+  return shown
+    .filter(({ is }) => is !== 'current' && is !== 'upgraded')
+    .sort((one, other) => rankOf(one) - rankOf(other) || Number(hasFailed(other)) - Number(hasFailed(one)))
+    .slice(0, UPGRADE_LISTED_MAX)
+    .map(one => ({
+      path: one.stack.path,
+      is: one.is,
+      reason: standingText(one, upgrade),
+      ...(one.turn && { wave: contextOf(one.turn).wave }),
+    }))
+}
+
+function wavesOf({ waves, number }: UpgradeContext, counted: readonly Standing[], isOwner: boolean) {
+  return waves.map(({ to, adds }, index) => {
+    const own = counted.filter(({ turn: record }) => {
+      const turn = record && contextOf(record)
+      return turn?.upgrade === number && turn.wave === index + 1 && turn.job !== null
+    })
+    return {
+      reach: waveText(to),
+      ...(isOwner && { planned: adds }),
+      ordered: own.length,
+      upgraded: own.filter(({ is }) => is === 'upgraded').length,
+      failed: own.filter(hasFailed).length,
+    }
+  })
+}
+
+function waveText(to: Reach): string {
+  return isVolunteers(to) ? 'early adopters' : reachText(to, 'deployment')
+}
+
+function untilOf(view: StateView, record: ActorRecord<'upgrade'>, now: TimeReference) {
+  const run =
+    isIn(record, 'rolling') && freezeOf(view) === null ? view.get(policyRunOf(contextOf(record))) : undefined
+  const [bake] = run !== undefined && isIn(run, 'baking') ? Object.values(run.deadlines) : []
+  return bake === undefined ? {} : { until: isoTime(now.wallMs + bake.dueMs - now.timeMs) }
+}

@@ -1,0 +1,68 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
+import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
+import { TestEngine } from '../../core/leader/engine.test.kit.ts'
+import { STACK_DEEDS, STACK_PATH, stackStory } from '../../core/leader/stack-story.test.kit.ts'
+
+const RUNS = process.env['KONOR_TEST'] === 'full' ? 200 : 8
+
+test('whatever people and runners do, nothing is lost or repeated without a promotion, and no job is forgotten', async t => {
+  const stories = fc.array(fc.constantFrom(...STACK_DEEDS), { minLength: 80, maxLength: 120 })
+  const property = fc.asyncProperty(stories, async deeds => {
+    const engine = await TestEngine.start()
+    const act = await stackStory(engine)
+    const { view } = engine.leader
+    const look = () => {
+      const record = view.get(stackAddress(STACK_PATH))
+      return (
+        record && {
+          ...contextOf(record),
+          isIn: (...states: string[]) => states.some(state => isIn(record, state)),
+        }
+      )
+    }
+    for (const deed of deeds) {
+      const before = look()
+      await act(deed)
+      const now = look()
+      const waiting = [...(now?.order?.jobs ?? []), ...(now?.next?.jobs ?? [])]
+      const open = view.list('job').filter(job => !isDone(job) && contextOf(job).stacks !== undefined)
+      holds(
+        'exactly the open jobs wait at the stack',
+        open
+          .map(job => contextOf(job).id)
+          .sort()
+          .join() === waiting.sort().join(),
+      )
+      holds(
+        'document and stack end together',
+        (declaredDocument(view, 'deployment', STACK_PATH) === undefined) === (now === undefined),
+      )
+      if (before?.touched && now === undefined)
+        holds('it is gone only when an engine says so', deed === 'done')
+      const wasUnknown = before?.isIn('unknown') === true
+      if (wasUnknown && deed !== 'promote')
+        holds('only a promotion ends unknown', now?.isIn('unknown') === true)
+      if (now === undefined) continue
+      const { task, plan, order, next, doubts, trouble, applied, touched } = now
+      if (task?.do === 'apply' && plan !== null && plan.counts.replace + plan.counts.destroy > 0)
+        holds('a loss was promoted', plan.approvals.length > 0)
+      if (before?.task?.do === 'apply' && task?.id === before.task.id)
+        holds('an apply stays on the runner of its plan', now.runner?.node === before.runner?.node)
+      if (now.isIn('idle') && trouble === null)
+        holds('ready is what was applied', applied !== null && touched?.inputs === applied.inputs)
+      holds('task', (task !== null) === now.isIn('planning', 'applying'))
+      holds('order', now.isIn('unknown') || (order === null) === now.isIn('idle'))
+      holds('next', next === null || now.isIn('applying'))
+      holds('doubts', doubts.length > 0 === now.isIn('unknown'))
+    }
+    await engine.stop()
+  })
+  await t.notThrowsAsync(fc.assert(property, { numRuns: RUNS }))
+})
+
+function holds(law: string, isTrue: boolean): void {
+  if (!isTrue) throw new Error(`broken: ${law}`)
+}

@@ -1,0 +1,174 @@
+import type { Order, StackContext } from '../../../../actors/stack/context.ts'
+import { jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { forgettingText } from '../../../core/contract/deployment-views.ts'
+import type { DeploymentWrites } from '../../../core/contract/writes.ts'
+import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
+import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
+import { type JobRequest, plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { refuseUsedDeployment } from '../references.ts'
+import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
+import { isUnknown } from '../commands.ts'
+import { refuseDenied } from '../../rules/rules.ts'
+import { hiddenAt, kept } from '../../../core/governance/reader.ts'
+import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { type PlainDocument } from '../../../core/manifest/manifest-document.ts'
+import { undoOrderOf } from '../reads/deployment-reads.ts'
+import { notFound } from '../../../server/central/reads/look-up.ts'
+import { validateOrders } from './validate-orders.ts'
+import {
+  jobRequest,
+  submitJob,
+  submitPlain,
+  type WritesContext,
+} from '../../../server/central/writes/writes-context.ts'
+import { withoutOrderOptions } from '../order-flags.ts'
+import type { PlatformCommand } from '../../commands.ts'
+
+export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites, 'pullState' | 'pushState'> {
+  const { leader, reads } = context
+  return {
+    validateOrders: (sources, caller, team) => validateOrders(context, sources, caller, team),
+    async forgetDeployment(path, ifVersion, caller) {
+      const asked = jobRequest(context, caller, 'deployment.forget')
+      const job = await submitJob(context, asked, preparation =>
+        prepareDestroy(preparation, asked, path, ifVersion, true),
+      )
+      return { ...job, warnings: [forgettingText(path)] }
+    },
+    async steerDeployment(path, action, caller, seen) {
+      const steer = async (what: string) => {
+        const body = {
+          path,
+          action: what,
+          ...(seen !== undefined && { seen }),
+          idempotency: idempotencyOf(caller),
+        }
+        const answer = await submitPlain<PlatformCommand>(context, caller, 'steer-stack', body)
+        return reads.job((answer.body as { readonly job: string }).job)
+      }
+      if (action === 'promote' || action === 'abort') return steer(action)
+      const record = leader.view.get(stackAddress(path))
+      if (action === 'retry' && record !== undefined && isUnknown(record)) {
+        // To go on past what nobody knows is a publisher's word, whatever it is called.
+        if (contextOf(record).order !== null) return steer('promote')
+        await submitPlain<PlatformCommand>(context, caller, 'steer-stack', { path, action: 'promote' })
+      }
+      const asked = jobRequest(context, caller, `deployment.${action}`)
+      return submitJob(context, asked, preparation =>
+        (action === 'retry' ? prepareRepair : prepareUndo)(preparation, asked, path),
+      )
+    },
+  }
+}
+
+/** The path of a job that ordered a deployment. Refused where a retry there would be of another order. */
+export function deploymentToRetry(view: StateView, id: string): string | undefined {
+  const record = view.get(jobAddress(id))
+  const [path, more] = (record && contextOf(record).stacks) ?? []
+  if (record === undefined || path === undefined) return undefined
+  const isNewest = contextAt(view, stackAddress(path))?.job === id
+  if (more === undefined && isNewest && !isIn(record, 'cancelled')) return path
+  const message = `job ${id} was cancelled or superseded, or covers several deployments: repeat the deploy or delete, or run konor rollout retry ${path}`
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { job: id } })
+}
+
+/** The document stays until the engine says that the thing is gone. */
+export function prepareDestroy(
+  { view }: Preparation,
+  request: JobRequest,
+  path: string,
+  ifVersion?: number,
+  isForgetting = false,
+): Prepared {
+  const { touched, declared } = stackNamed(view, request, path)
+  const found = declaredDocument(view, 'deployment', path)?.head.version ?? 0
+  if (ifVersion !== undefined && ifVersion !== found)
+    throw new KonorError(
+      'KONOR_ENGINE_VERSION_MOVED',
+      `deployment ${path} is at version ${found}, not ${ifVersion}`,
+      {
+        details: { expected: ifVersion, found },
+      },
+    )
+  refuseUsedDeployment(view, request.caller.principal, path)
+  const { askedBy: _, ...made } = withoutOrderOptions(touched ?? declared)
+  return prepareOrder(request, path, {
+    ...made,
+    by: request.caller.principal,
+    to: 'destroy',
+    // With a digest of its own it takes the place of a destroy that waits, and does not join it.
+    ...(isForgetting && { isForgetting, digest: digestOf(['forget', declared.digest]) }),
+  })
+}
+
+/** Its author stays who declared it: a retry by somebody else does not let them approve their own change. */
+export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
+  const stack = stackNamed(preparation.view, request, path)
+  const { declared, isDeleting, order } = stack
+  if (order !== null) {
+    const message = `nothing to retry: job ${order.jobs[0]} is in progress at ${path}`
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
+  }
+  if (isDeleting) return prepareDestroy(preparation, request, path)
+  refuseDenied(preparation, [{ path, order: declared }])
+  return prepareOrder(request, path, { ...declaredAgain(stack), to: 'repair' })
+}
+
+/** What is declared, for another order of it. Once an upgrade has been applied, that order is its team's again. */
+export function declaredAgain({ declared, applied }: StackContext): Order {
+  const { askedBy: _, ...own } = withoutOrderOptions(declared)
+  // The state of a first order is installed already, and may have advanced since.
+  const { state: _state, ...unfinished } = declared
+  return declared.digest === applied?.digest ? own : unfinished
+}
+
+/** Declares anew what was ordered before. Its plan goes through the gate like any other. */
+function prepareUndo(preparation: Preparation, request: JobRequest, path: string): Prepared {
+  const stack = stackNamed(preparation.view, request, path)
+  const order = undoOrderOf(stack)
+  if (order === null) {
+    const message = `${path} has no earlier configuration to roll back to. To remove it, run konor delete deployment ${path}`
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
+  }
+  const { version } = order.offer
+  const spec = { ...order.spec, ...(version !== stack.applied?.offer.version && { version }) }
+  const document: PlainDocument = {
+    kind: 'Plain',
+    of: 'deployment',
+    name: path,
+    labels: order.labels,
+    spec: spec as unknown as PlainDocument['spec'],
+    references: [],
+    origin: { file: 'undo', line: 1 },
+  }
+  return prepareApply(preparation, request, [document])
+}
+
+export function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
+  const body: DeclareBody = {
+    job: { ...plainJob(request, 'deploy', [], []), stacks: [path] },
+    sets: [],
+    groups: [],
+    policies: [],
+    retry: [],
+    orders: [{ path, order: { ...order, jobs: [request.id] } }],
+    idempotency: idempotencyOf(request.caller),
+    action: request.action,
+  }
+  return { input: inputOf(request.caller, 'declare', body) }
+}
+
+export function stackNamed(
+  view: StateView,
+  { caller }: Pick<JobRequest, 'caller'>,
+  path: string,
+): StackContext {
+  if (hiddenAt(view, caller.principal, path)) throw kept(path)
+  const record = view.get(stackAddress(path))
+  if (record === undefined) throw notFound('deployment', path)
+  return contextOf(record)
+}

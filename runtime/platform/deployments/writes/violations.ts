@@ -1,0 +1,75 @@
+import { type ErrorDetail, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Violation } from '../../../core/contract/platform-views.ts'
+import { personOf } from '../../../core/governance/person.ts'
+import type { PlainDocument } from '../../../core/manifest/manifest-document.ts'
+import { refuseUnfitValues } from '../../offers/form-values.ts'
+import type { Preparation } from '../../../core/leader/leader.ts'
+import { orderOf } from '../orders.ts'
+import { allowedNeed, refuseCycle } from '../references.ts'
+import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
+import { quotasExceeded } from '../quotas.ts'
+import { denialsOf, denialText } from '../../rules/rules.ts'
+import { checkOrder } from '../../access-rules.ts'
+
+/** Asks the checks of an apply one by one, and goes on where an apply stops at the first refusal. */
+export function violationsOf(
+  preparation: Preparation,
+  asked: { readonly job: string; readonly by: string },
+  documents: readonly PlainDocument[],
+): { readonly violations: readonly Violation[]; readonly orders: readonly PlacedOrder[] } {
+  const { view } = preparation
+  const { by } = asked
+  const violations: Violation[] = []
+  const attempt = <Result>(about: Omit<Violation, 'message'>, check: () => Result): Result[] => {
+    try {
+      return [check()]
+    } catch (thrown) {
+      violations.push(...violationsIn(thrown, about))
+      return []
+    }
+  }
+  const orders = documents.flatMap(document => {
+    const path = document.name
+    return attempt({ check: 'order', path }, () =>
+      orderOf(
+        preparation,
+        asked,
+        document,
+        documents,
+        (...form) => void attempt({ check: 'form', path }, () => refuseUnfitValues(...form)),
+      ),
+    )
+  })
+  const coming = new Map(orders.map(({ path, order }) => [path, order]))
+  // A reference to an order that could not be read is not wrong for that.
+  const unread = new Set(documents.map(({ name }) => name).filter(path => !coming.has(path)))
+  const person = personOf(view, by)
+  // With allowed references alone: a cycle through another one would tell what a hidden deployment refers to.
+  const linked = new Map(coming)
+  for (const placed of orders) {
+    const { path, order } = placed
+    const needs = (order.needs ?? [])
+      .filter(need => !unread.has(need.path))
+      .flatMap(need =>
+        attempt({ check: 'reference', path }, () => allowedNeed(view, by, path, need, coming.get(need.path))),
+      )
+    linked.set(path, { ...order, needs })
+    const lack = checkOrder(view, person, placed)
+    if (lack !== undefined) violations.push({ check: 'rights', path, message: lack.message })
+    for (const denial of denialsOf(preparation, placed, undefined))
+      violations.push({ check: 'rule', path, message: denialText(denial) })
+  }
+  attempt({ check: 'cycle' }, () => refuseCycle(view, by, linked))
+  for (const { message, details } of quotasExceeded(view, by, { orders }))
+    violations.push({ check: 'quota', path: details.namespace, message })
+  return { violations, orders }
+}
+
+/** A refusal as violations, one for each place that it names. Throws what is no refusal. */
+export function violationsIn(thrown: unknown, about: Omit<Violation, 'message'>): readonly Violation[] {
+  if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+  const check = thrown.code === 'KONOR_ENGINE_DENIED' ? 'rights' : about.check
+  const places: readonly ErrorDetail[] =
+    thrown.errors.length > 0 ? thrown.errors : [{ message: thrown.message }]
+  return places.map(({ message, pointer }) => ({ ...about, check, message, ...(pointer && { pointer }) }))
+}

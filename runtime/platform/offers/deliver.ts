@@ -1,0 +1,66 @@
+import { type EngineChoice, engineOf } from '../../../actors/stack/offer.ts'
+import { argoOf } from '../../../actors/vocabulary/delivery.ts'
+import { closed, type Schema, text } from '../../core/manifest/json-schema.ts'
+import type { Problem } from '../../core/manifest/problems.ts'
+import { nameSchema } from '../../core/manifest/schemas.ts'
+
+/** No folder begins with a dot: `..`, `.git` and `.github` are out of reach. */
+const FOLDER = '([A-Za-z0-9_]|\\{name(space)?\\})([A-Za-z0-9_.-]|\\{name(space)?\\})*'
+const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 253 })
+
+const argoOptions = closed(
+  {},
+  {
+    namespace: shaped(
+      '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
+      'the namespace of the Argo CD Application, such as argocd',
+    ),
+    project: shaped('^[a-z0-9][a-z0-9.-]*$', 'an Argo CD project, such as default'),
+    destination: shaped('^\\S+$', 'an Argo CD cluster name or https:// URL'),
+  },
+)
+
+export const deliverSchema: Schema = closed(
+  {
+    git: { ...nameSchema, description: 'the name of the Source for the target Git repository' },
+    path: shaped(
+      `^${FOLDER}(/${FOLDER})*$`,
+      'a directory such as staging/{name}, where no component starts with a dot',
+    ),
+  },
+  {
+    argocd: {
+      anyOf: [{ type: 'boolean' }, argoOptions],
+      description: 'whether to create and monitor an Argo CD Application',
+    },
+  },
+)
+
+/** What is wrong with `deliver` beside the rest of its choice, which is at `pointer`. */
+export function deliverProblems(choice: EngineChoice, pointer: string): readonly Problem[] {
+  const { deliver, ready, outputs } = choice
+  if (deliver === undefined) return []
+  const { engine, module } = engineOf(choice)
+  const argo = argoOf(deliver)
+  const elsewhere =
+    argo?.destination !== undefined && "is not supported when the destination is not the runner's own cluster"
+  const faults = {
+    deliver: engine === 'crossplane' && 'is supported only for helm and kubernetes',
+    [engine]:
+      module.startsWith('/') &&
+      'expected a directory relative to this manifest: deliver does not commit files from the runner',
+    'deliver/path':
+      !deliver.path.includes('{name}') &&
+      'expected a path that contains {name}, so that each deployment has its own directory',
+    'deliver/argocd/destination':
+      /:\/\/.*[@?]/.test(argo?.destination ?? '') &&
+      'expected a URL without a user, password or query, because the URL is stored unencrypted',
+    ready:
+      ready !== undefined &&
+      (argo === undefined ? 'requires argocd: readiness cannot be checked from only a commit' : elsewhere),
+    outputs: outputs !== undefined && elsewhere,
+  }
+  return Object.entries(faults).flatMap(([field, message]) =>
+    message === false ? [] : [{ pointer: `${pointer}/${field}`, message }],
+  )
+}

@@ -1,0 +1,35 @@
+// The `values` of an offer's engine entry. They override the form's defaults, and an order cannot change them.
+
+import type { Order } from '../../../actors/stack/context.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Entries } from '../../core/manifest/manifest-document.ts'
+import { isReference } from '../../core/manifest/output-references.ts'
+
+export function withFixedValues({ options }: Pick<Order, 'options'>, values: Entries): Entries {
+  return options?.values === undefined ? values : merged(values, options.values)
+}
+
+/** The path of the first chosen value that a fixed value would override. */
+export function overriddenChoice(chosen: Entries, fixed: Entries): readonly string[] | undefined {
+  for (const [key, value] of Object.entries(fixed)) {
+    const choice = Object.hasOwn(chosen, key) ? chosen[key] : undefined
+    if (choice === undefined || digestOf(choice) === digestOf(value)) continue
+    const below = isMap(choice) && isMap(value) ? overriddenChoice(choice, value) : []
+    if (below !== undefined) return [key, ...below]
+  }
+  return undefined
+}
+
+function merged(base: Entries, fixed: Entries): Entries {
+  const entries = Object.entries(fixed).map(([key, value]) => {
+    const below = Object.hasOwn(base, key) ? base[key] : undefined
+    return [key, isMap(below) && isMap(value) ? merged(below, value) : value] as const
+  })
+  return { ...base, ...Object.fromEntries(entries) }
+}
+
+function isMap(value: CborValue | undefined): value is Entries {
+  const isObject = typeof value === 'object' && value !== null && !(value instanceof Uint8Array)
+  return isObject && !Array.isArray(value) && !isReference(value)
+}

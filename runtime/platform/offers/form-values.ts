@@ -1,0 +1,120 @@
+import type { Need, Order, StackContext } from '../../../actors/stack/context.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isReference } from '../../core/manifest/output-references.ts'
+import { unknownFieldText } from '../../core/manifest/expected.ts'
+import {
+  rulesOnOtherFields,
+  type UnknownField,
+  unknownNestedFields,
+} from '../../core/manifest/form-fields.ts'
+import { pointerOf } from '../../core/manifest/json-pointer.ts'
+import type { Entries } from '../../core/manifest/manifest-document.ts'
+import type { Problem } from '../../core/manifest/problems.ts'
+import type { Evaluate } from '../../core/manifest/evaluation.ts'
+import { CHECK_MS_MAX, isUnchecked, uncheckedProblem, withinTime } from '../../core/manifest/value-schema.ts'
+
+const FORMS_KEPT_MAX = 256
+
+/** By their text. A validator is kept for the very object, and compiling one costs more than the rest of an order. */
+const closedForms = new Map<string, Entries>()
+
+export interface FormExceptions {
+  /** References whose values are checked later, when they are known. */
+  readonly open?: readonly Need[]
+  /** Values that were accepted before. An unknown nested field passes while it has the same value in one of them. */
+  readonly accepted?: readonly Entries[]
+}
+
+/** Refuses values that do not fit the form. Unlisted fields are refused at any depth, unless the form allows them. */
+export function refuseUnfitValues(
+  evaluate: Evaluate,
+  uses: string,
+  form: Entries,
+  values: Entries,
+  { open = [], accepted = [] }: FormExceptions = {},
+): void {
+  const input = { schema: closedForm(form), entries: values, before: {} }
+  const misfits = evaluate({ kind: 'misfits', input })
+  const errors = [
+    ...misfits.filter(one => isUnchecked(one) || !open.some(need => isAbout(one, need, isPlain(form)))),
+    ...(misfits.some(isUnchecked) ? [] : nestedProblems(form, values, accepted)),
+  ].map(problem => ({ ...problem, pointer: `/spec/with${problem.pointer}` }))
+  const [first] = errors
+  if (first === undefined) return
+  const message = `invalid values for offer ${uses}: ${first.pointer} ${first.message}`
+  throw new KonorError('KONOR_ENGINE_INVALID', message, {
+    errors,
+    details: { offer: uses },
+    help: `\`konor describe catalog ${uses}\` shows the form.`,
+  })
+}
+
+/**
+ * The values of a deployment's orders for one offer version. Older releases accepted unknown nested fields, and such a
+ * deployment must still be able to retry, roll back and apply its manifest again.
+ */
+export function acceptedValues(
+  stack: StackContext | undefined,
+  { digest }: Order['offer'],
+): readonly Entries[] {
+  return [stack?.declared, stack?.applied, stack?.previous].flatMap(order =>
+    order?.offer.digest === digest ? [order.values] : [],
+  )
+}
+
+function nestedProblems(form: Entries, values: Entries, accepted: readonly Entries[]): readonly Problem[] {
+  const unknown = withinTime(CHECK_MS_MAX, () => unknownNestedFields(form, values))
+  if (unknown === undefined) return [uncheckedProblem('a pattern in the form is too slow')]
+  return unknown
+    .filter(field => !accepted.some(earlier => hasSameField(earlier, field)))
+    .map(({ at, known }) => ({ pointer: pointerOf(at), message: unknownFieldText(String(at.at(-1)), known) }))
+}
+
+export function withDefaults(schema: CborValue, value: CborValue): CborValue {
+  const fields = isMap(schema) ? schema['properties'] : undefined
+  if (!isMap(value) || !isMap(fields) || isReference(value)) return value
+  const filled = Object.entries(fields).flatMap(([name, field]) => {
+    const own = Object.hasOwn(value, name) ? value[name] : isMap(field) ? field['default'] : undefined
+    return own === undefined ? [] : [[name, withDefaults(field, own)] as const]
+  })
+  return { ...(value as Entries), ...Object.fromEntries(filled) }
+}
+
+function hasSameField(earlier: Entries, { at, value }: UnknownField): boolean {
+  let found: CborValue = earlier
+  for (const step of at) {
+    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step)) return false
+    found = (found as Entries)[step] ?? null
+  }
+  return digestOf(found) === digestOf(value as CborValue)
+}
+
+function closedForm(form: Entries): Entries {
+  const text = JSON.stringify(form)
+  const known = closedForms.get(text)
+  if (known !== undefined) return known
+  if (closedForms.size >= FORMS_KEPT_MAX) closedForms.clear()
+  const closing = rulesOnOtherFields(form)
+    ? {}
+    : { [isPlain(form) ? 'additionalProperties' : 'unevaluatedProperties']: false }
+  const closed = { type: 'object', properties: {}, ...form, ...closing }
+  closedForms.set(text, closed)
+  return closed
+}
+
+function isPlain(form: Entries): boolean {
+  return !['allOf', 'anyOf', 'oneOf', 'if', '$ref', 'dependentSchemas'].some(word => word in form)
+}
+
+/** In a form with branches, one unknown value can cause any complaint. */
+function isAbout({ pointer, message }: Problem, { at }: Need, isPlainForm: boolean): boolean {
+  const place = pointerOf(at)
+  if (!isPlainForm || pointer.startsWith(`${place}/`)) return true
+  return pointer === place && !message.startsWith('unknown field')
+}
+
+function isMap(value: CborValue | undefined): value is Entries {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

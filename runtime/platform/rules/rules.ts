@@ -1,0 +1,185 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { rulesAt } from '../../core/governance/namespaces.ts'
+import { personOf } from '../../core/governance/person.ts'
+import type { NamespaceSpec } from '../../core/governance/vocabulary.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { referencesIn } from '../../core/manifest/output-references.ts'
+import type { RuleSpec } from '../../core/manifest/document-kind.ts'
+import { type ManifestDocument, plainOf, type Labels } from '../../core/manifest/manifest-document.ts'
+import type { Evaluate } from '../../core/manifest/evaluation.ts'
+import type { OrderQuestion } from '../../core/manifest/judge-order.ts'
+import type { PlanToJudge, RuleAnswer, RuleFacts } from '../../core/manifest/rule-expression.ts'
+import type { Preparation } from '../../core/leader/leader.ts'
+import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
+import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
+import { withFixedValues } from '../offers/fixed-values.ts'
+import type { PlanResult } from '../../network/links/runner-protocol.ts'
+import { openPart } from '../../lib/sealing/engine-state.ts'
+import { stateScope } from '../../lib/sealing/seals.ts'
+
+// Rules are asked where the leader prepares an input, and only what came of them is recorded: the fold knows no CEL.
+
+export interface Denial {
+  /** The path of the rule. */
+  readonly rule: string
+  readonly message: string
+  /** Why it could not be evaluated; left out where it said no. */
+  readonly fault?: string
+}
+
+type Evaluating = Pick<Preparation, 'view' | 'evaluate'>
+type NamedRule = RuleSpec & { readonly rule: string }
+
+/** Throws for the first order that a rule denies before there is a plan. `together` is declared in the same record. */
+export function refuseDenied(
+  preparation: Evaluating,
+  orders: readonly PlacedOrder[],
+  together: readonly ManifestDocument[] = [],
+): void {
+  for (const placed of orders) {
+    const denials = denialsOf(preparation, placed, undefined, together)
+    if (denials.length === 0) continue
+    const { path } = placed
+    throw new KonorError('KONOR_ENGINE_RULE_DENIED', `${path}: ${denials.map(denialText).join('; ')}`, {
+      details: { path, rules: denials.map(({ rule }) => rule) },
+    })
+  }
+}
+
+/**
+ * What the rules at its path have against an order. Without `planOf` it is being accepted: a rule that reads the plan,
+ * or the output of another deployment, waits for the plan. A deletion is judged by the rules that read the plan alone,
+ * so that a deployment which breaks another rule can be taken away.
+ */
+export function denialsOf(
+  { view, evaluate }: Evaluating,
+  placed: PlacedOrder,
+  planOf: (() => PlanToJudge) | undefined,
+  together: readonly ManifestDocument[] = [],
+): readonly Denial[] {
+  const { rules, missing } = rulesFor(view, placed.path, together)
+  if (rules.length === 0) return missing
+  const references = referencesIn(placed.order.values).needs.map(({ at }) => [
+    'deployment',
+    'with',
+    ...at.map(String),
+  ])
+  const plan = planOf && withForgotten(planOf())
+  const answers = answersTo(evaluate, {
+    expressions: rules.map(({ expression }) => expression),
+    facts: factsOf(view, placed, together),
+    references,
+    isDeletion: placed.order.to === 'destroy',
+    ...(plan && { plan: { counts: plan.counts, changes: plan.changes, notes: plan.notes ?? [] } }),
+  })
+  const denials = rules.flatMap(({ rule, message }, index): Denial[] => {
+    const answer = answers[index] ?? false
+    return answer === true ? [] : [{ rule, message, ...(answer !== false && answer) }]
+  })
+  return [...missing, ...denials]
+}
+
+/** A rule that protects a resource from a destroy also keeps it in the state. */
+function withForgotten({ counts, changes, notes = [] }: PlanToJudge): PlanToJudge {
+  const forgotten = notes.flatMap(({ kind, needsApproval, address }) =>
+    kind === 'forget' && needsApproval && address !== undefined
+      ? [{ address, action: 'destroy', why: 'removed from the state, but not destroyed' } as const]
+      : [],
+  )
+  return {
+    counts: { ...counts, destroy: counts.destroy + forgotten.length },
+    changes: [...forgotten, ...changes],
+    notes,
+  }
+}
+
+/** If the rules exceed a limit together, each is evaluated alone to find the rule at fault. */
+function answersTo(evaluate: Evaluate, input: OrderQuestion): readonly RuleAnswer[] {
+  const output = evaluate({ kind: 'order', input })
+  if (!('exceeded' in output)) return output
+  if (input.expressions.length === 1) return [{ fault: output.exceeded }]
+  return input.expressions.flatMap(one => answersTo(evaluate, { ...input, expressions: [one] }))
+}
+
+export function denialText({ rule, message, fault }: Denial): string {
+  if (fault === undefined) return `denied by rule ${rule}: ${message}`
+  return `denied because rule ${rule} cannot be evaluated (${fault}): ${message}`
+}
+
+function rulesFor(view: StateView, path: string, together: readonly ManifestDocument[]) {
+  const coming = plainOf(together, 'namespace').map(
+    ({ name, spec }) => [name, spec as NamespaceSpec] as const,
+  )
+  const rules: NamedRule[] = []
+  const missing: Denial[] = []
+  for (const rule of new Set(rulesAt(view, path, new Map(coming)).map(one => one.rule))) {
+    const found = documentOf(view, 'rule', rule, together)
+    if (found !== undefined) rules.push({ ...(found.spec as unknown as RuleSpec), rule })
+    else missing.push({ rule, fault: 'it does not exist', message: 'a parent Namespace refers to it' })
+  }
+  return { rules, missing }
+}
+
+function documentOf(view: StateView, kind: string, name: string, together: readonly ManifestDocument[]) {
+  return plainOf(together, kind).find(one => one.name === name) ?? declaredDocument(view, kind, name)
+}
+
+function factsOf(
+  view: StateView,
+  { path, order }: PlacedOrder,
+  together: readonly ManifestDocument[],
+): RuleFacts {
+  const { uses, for: groups = [], share = [], prefix = '' } = order.spec
+  const labels = { ...order.labels, ...labelsAbove(view, path, together) }
+  const offer = documentOf(view, 'offer', uses, together)
+  const { identity, teams } = personOf(view, order.by)
+  return {
+    deployment: {
+      path,
+      uses,
+      with: withFixedValues(order, order.values),
+      labels,
+      for: groups,
+      share,
+      prefix,
+    },
+    offer: {
+      name: uses,
+      version: order.offer.version,
+      engine: order.engine,
+      owner: offer?.spec['owner'] ?? '',
+      labels: offer?.labels ?? {},
+    },
+    by: { name: identity, teams: [...teams].sort() },
+  }
+}
+
+/** Rules see the real addresses. */
+export function planForRules(
+  { seals }: Pick<Preparation, 'seals'>,
+  path: string,
+  { unmasked, ...plan }: PlanToJudge & Pick<PlanResult, 'unmasked'>,
+): PlanToJudge {
+  if (unmasked === undefined) return plan
+  const opened = openPart(seals.keysOf(stateScope(path)), 'plan', unmasked)
+  if (opened === undefined)
+    throw new KonorError(
+      'KONOR_SEAL_KEY_UNKNOWN',
+      `this central has no key that decrypts the plan of ${path}`,
+    )
+  const { changes, notes = [] } = JSON.parse(opened.toString()) as PlanToJudge
+  // Central's own notes come before those of the runner.
+  const own = (plan.notes ?? []).slice(0, (plan.notes?.length ?? 0) - notes.length)
+  return { counts: plan.counts, changes, notes: [...own, ...notes] }
+}
+
+/** Of the namespaces that a path is in; a nearer one overrides. */
+export function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
+  const parts = path.split('/')
+  const coming = plainOf(together, 'namespace')
+  const places = parts.map((_, index) => parts.slice(0, index + 1).join('/')).slice(1)
+  const all = places.map(
+    at => (coming.find(({ name }) => name === at) ?? declaredDocument(view, 'namespace', at))?.labels,
+  )
+  return Object.assign({}, ...all) as Labels
+}

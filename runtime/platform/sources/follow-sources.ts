@@ -1,0 +1,91 @@
+import { hasKind, restOf } from '../../../actors/vocabulary/address.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { PushHook, SourceControl, SourceSpec } from '../../core/contract/source-views.ts'
+import { deliveryOf } from '../../lib/git/push-hook.ts'
+import { personOf } from '../../core/governance/person.ts'
+import { BRANCH_DEFAULT } from './kind.ts'
+import type { Logger } from '../../lib/ports/logger.ts'
+import { type SourceDisk, createSourceDisk } from './disk/source-disk.ts'
+import { unreadable } from './disk/source-folder.ts'
+import type { Closers } from '../../server/central/compose-options.ts'
+import type { WritesContext } from '../../server/central/writes/writes-context.ts'
+import { FollowedSource, type Following } from './followed-source.ts'
+import { declaredSources, sourceReads } from './source-views.ts'
+
+const noDisk = () => Promise.reject(unreadable('this central has no data directory for sources'))
+const NO_DISK: SourceDisk = { read: noDisk, secretIn: noDisk, forget: async () => {} }
+
+/** Follows every declared source for as long as this central leads. It begins with a look at each. */
+export function followSources(
+  context: WritesContext,
+  { dataDir, logger }: { readonly dataDir?: string; readonly logger: Logger },
+  closers: Closers,
+): SourceControl {
+  const { leader } = context
+  const disk = dataDir === undefined ? NO_DISK : createSourceDisk(dataDir)
+  const followed = new Map<string, FollowedSource>()
+  let last: Promise<unknown> = Promise.resolve()
+  const inTurn: Following['inTurn'] = work => {
+    const working = last.then(work)
+    last = working.catch(() => undefined)
+    return working
+  }
+  const follow = (name: string): FollowedSource => {
+    const source = followed.get(name) ?? new FollowedSource(name, { context, disk, logger, inTurn })
+    followed.set(name, source)
+    return source
+  }
+  for (const { name } of declaredSources(leader.view)) follow(name).begin()
+  const stopListening = leader.onFolded(({ changed }) => {
+    for (const address of changed) if (hasKind(address, 'source')) follow(restOf(address)).begin()
+  })
+  closers.push(async () => {
+    stopListening()
+    await Promise.all([...followed.values()].map(source => source.stop()))
+  })
+  const reads = sourceReads(leader, name => followed.get(name)?.seen)
+  return {
+    ...reads,
+    async syncSource(name, { prune }, { principal, scopes }) {
+      const { target } = reads.source(name)
+      if (!scopes.includes('admin')) throw new KonorError('KONOR_ENGINE_DENIED', `${principal} is read-only`)
+      if (prune && !personOf(leader.view, principal).isOperator)
+        throw new KonorError(
+          'KONOR_ENGINE_DENIED',
+          `${principal} may not prune: pruning requires the root key`,
+        )
+      if (target === true)
+        throw new KonorError(
+          'KONOR_ENGINE_NOT_POSSIBLE',
+          `source ${name} is a delivery target, so central does not read it. To deliver a deployment again, run konor rollout retry PATH`,
+        )
+      const changes = await follow(name).sync(prune ? principal : undefined)
+      return { changes, source: reads.source(name) }
+    },
+    async wakeSources(hook) {
+      const signed = await Promise.all(
+        declaredSources(leader.view).map(async ({ name, spec }) => {
+          const outcome = await judgeHook(hook, spec as unknown as SourceSpec, disk, logger)
+          if (outcome === 'woken') void follow(name).look()
+          return outcome
+        }),
+      )
+      return (['woken', 'other-branch'] as const).find(one => signed.includes(one)) ?? 'unsigned'
+    },
+  }
+}
+
+async function judgeHook(
+  { headers, body }: PushHook,
+  { webhookSecretFile, branch = BRANCH_DEFAULT }: SourceSpec,
+  disk: SourceDisk,
+  logger: Logger,
+): ReturnType<SourceControl['wakeSources']> {
+  if (webhookSecretFile === undefined) return 'unsigned'
+  const secret = await disk.secretIn(webhookSecretFile).catch((thrown: Error) => {
+    logger.warn({ reason: thrown.message }, 'cannot verify a webhook')
+  })
+  const delivery = await deliveryOf(headers, [body], secret ?? '')
+  if (delivery?.isSigned !== true) return 'unsigned'
+  return delivery.ref === undefined || delivery.ref === `refs/heads/${branch}` ? 'woken' : 'other-branch'
+}

@@ -1,0 +1,103 @@
+import { type Address, addressNamed, restOf } from '../../../actors/vocabulary/address.ts'
+import type { SourceProblem } from '../../core/contract/source-views.ts'
+import { type OwnedDocument, owningSource, syncedOf } from '../../core/governance/synced.ts'
+import { isDone, isIn } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
+import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
+import { namespacesOf } from '../../core/governance/namespaces.ts'
+import { personOf } from '../../core/governance/person.ts'
+
+export interface SyncPlan {
+  /** Files whose documents no other file or source has. */
+  readonly files: readonly GoodFile[]
+  readonly problems: readonly SourceProblem[]
+  /** What the source owned before and still owns, with what is gone from its files marked so. */
+  readonly owned: ReadonlyMap<string, OwnedDocument>
+}
+
+/** Which files of a source may be declared, and what is gone from it. */
+export function planSync(
+  view: StateView,
+  source: string,
+  { good, bad }: CheckedFiles,
+  prune: boolean,
+): SyncPlan {
+  const before = Object.entries(syncedOf(view, source).documents).filter(
+    ([address]) => isDeclared(view, address) && owningSource(view, address)?.name === source,
+  )
+  const places = placesOf(good, new Map(before))
+  const clashes = good.map(one => clashesOf(view, source, one, places))
+  const isGone = ([address, { file }]: (typeof before)[number]): boolean =>
+    !places.has(address) && !bad.some(one => one.file === file || mayDeclare(one, address))
+  const present = before.filter(([, { gone }]) => gone === undefined)
+  const isMostGone = present.filter(isGone).length * 2 > present.length
+  const owned = before.map((entry): (typeof before)[number] => {
+    const [address, { gone, reason: _, ...place }] = entry
+    if (!isGone(entry)) return [address, places.has(address) || gone === undefined ? place : entry[1]]
+    // What was held stays held: new files must not make "most" into "some".
+    const isHeld = !prune && (gone === undefined ? isMostGone : gone === 'held')
+    return [address, { ...place, gone: isHeld ? 'held' : 'due' }]
+  })
+  return {
+    files: good.filter((_, index) => clashes[index]?.length === 0),
+    problems: [...bad.flatMap(one => one.problems), ...clashes.flat()],
+    owned: new Map(owned),
+  }
+}
+
+export function isDeclared(view: StateView, address: string): boolean {
+  const record = view.get(address as Address)
+  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
+}
+
+/** Address → the file that counts for it: of several the one that had it before, or else the first. */
+function placesOf(files: readonly GoodFile[], before: SyncPlan['owned']): ReadonlyMap<string, string> {
+  const places = new Map<string, string>()
+  for (const { file, documents } of files)
+    for (const address of documents.map(addressOfDocument))
+      if (!places.has(address) || before.get(address)?.file === file) places.set(address, file)
+  return places
+}
+
+function clashesOf(
+  view: StateView,
+  source: string,
+  { file, documents }: GoodFile,
+  places: ReadonlyMap<string, string>,
+): readonly SourceProblem[] {
+  return documents.flatMap(document => {
+    const address = addressOfDocument(document)
+    const foreign = whyForeign(view, source, document)
+    if (foreign !== undefined) return [problemAt(file, document.origin.line, `${address} ${foreign}`)]
+    const owner = owningSource(view, address)
+    const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
+    if (!isOthers && places.get(address) === file) return []
+    const where = isOthers ? `${owner.file} of source ${owner.name}` : places.get(address)
+    return [
+      problemAt(
+        file,
+        document.origin.line,
+        `${address} is already declared in ${where}: remove one of the two`,
+      ),
+    ]
+  })
+}
+
+/**
+ * A Source with an owner takes only documents of that Namespace. The fold authorizes every change, but a Source also
+ * adopts documents that it leaves unchanged, and nobody else can edit those afterwards.
+ */
+function whyForeign(view: StateView, source: string, document: ManifestDocument): string | undefined {
+  const { adminOf } = personOf(view, addressNamed('source', source))
+  if (adminOf === undefined || document.kind === 'ConfigSet') return undefined
+  const place = document.name.startsWith('/') ? document.name : document.namespace
+  if (place !== undefined && namespacesOf(view, place).some(({ path }) => path === adminOf)) return undefined
+  return `is outside Namespace ${adminOf}, which owns this source: set its path or metadata.namespace within that Namespace`
+}
+
+/** A document may have moved into a file that cannot be parsed: it is not gone while such a file has its name. */
+function mayDeclare({ text }: BadFile, address: string): boolean {
+  const name = restOf(address as Address).replaceAll('.', '\\.')
+  return new RegExp(`(name|path)["']?\\s*:\\s*["']?/?${name}(?![\\w./-])`).test(text)
+}

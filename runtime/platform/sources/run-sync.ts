@@ -1,0 +1,260 @@
+import { type Address, addressNamed, documentAddress, kindOf } from '../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { refuseUndeclaredChecks } from '../../monitoring/checks/named-checks.ts'
+import type { Caller } from '../../core/contract/caller.ts'
+import type { SourceProblem, SyncView } from '../../core/contract/source-views.ts'
+import { declaredDocument, documentDigest, sealedPlain } from '../../core/leader/documents-to-changes.ts'
+import { inputOf } from '../../core/leader/input-of.ts'
+import type { Preparation, Prepared } from '../../core/leader/leader.ts'
+import { prepareApply } from '../../core/leader/prepare-apply.ts'
+import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
+import { hasBelow } from '../../core/leader/commands/in-use.ts'
+import { type OwnedDocument, SYNC_KIND, type Synced, syncedOf } from '../../core/governance/synced.ts'
+import { contextAt } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { MANIFEST_ERRORS_MAX } from '../../core/manifest/manifest-bounds.ts'
+import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
+import { prepareRemoval } from '../../server/central/writes/declaration-writes.ts'
+import { jobRequest, type WritesContext } from '../../server/central/writes/writes-context.ts'
+import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check-files.ts'
+import { isDeclared, planSync } from './plan-sync.ts'
+import type { PlatformCommand } from '../commands.ts'
+
+export interface SyncWish {
+  readonly source: string
+  readonly commit?: string | undefined
+  readonly files: CheckedFiles
+  /** The person who said `--prune`. */
+  readonly prunedBy?: string | undefined
+  /** Asked before each record: throws when the source is no longer what was read. */
+  refuseOutdated(view: StateView): void
+}
+
+/** Every look compares all documents, and an offer may have megabytes of files. */
+const digests = new WeakMap<ManifestDocument, string>()
+
+/**
+ * Makes the state what the files of one source say, as far as it can be. Each step is tried before it is recorded, so a
+ * sync that finds what the last one found writes nothing, not even a refusal.
+ */
+export class SyncRun {
+  readonly #context: WritesContext
+  readonly #wish: SyncWish
+  readonly #caller: Caller
+  readonly #changes: SyncView['changes'][number][] = []
+  readonly #problems: SourceProblem[] = []
+  #owned = new Map<string, OwnedDocument>()
+
+  constructor(context: WritesContext, wish: SyncWish) {
+    const { source, commit, prunedBy } = wish
+    this.#context = context
+    this.#wish = wish
+    const message = [commit && `commit ${commit}`, prunedBy && `pruned by ${prunedBy}`]
+      .filter(Boolean)
+      .join(', ')
+    this.#caller = {
+      principal: addressNamed('source', source),
+      scopes: ['admin'],
+      ...(message && { message }),
+    }
+  }
+
+  async run(): Promise<SyncView['changes']> {
+    const { source, files, prunedBy } = this.#wish
+    const plan = planSync(this.#context.leader.view, source, files, prunedBy !== undefined)
+    this.#owned = new Map(plan.owned)
+    this.#problems.push(...plan.problems)
+    await this.#declareAll(plan.files)
+    await this.#removeDue()
+    await this.#record()
+    return this.#changes
+  }
+
+  /** All in one job where that passes. Otherwise in rounds, since a file may need what another one declares. */
+  async #declareAll(files: readonly GoodFile[]): Promise<void> {
+    for (const one of files.filter(file => this.#differing(file).length === 0)) this.#take([one], [])
+    let left = files.filter(file => this.#differing(file).length > 0)
+    while (left.length > 0 && (await this.#declare(left)) !== undefined) {
+      const refusals = new Map<GoodFile, unknown>()
+      for (const one of left) {
+        const refusal = await this.#declare([one])
+        if (refusal !== undefined) refusals.set(one, refusal)
+      }
+      if (refusals.size === left.length) {
+        for (const [one, refusal] of refusals) this.#problems.push(...problemsOf(one, refusal))
+        return
+      }
+      left = [...refusals.keys()]
+    }
+  }
+
+  /** The record that declares the documents also says that the source owns them. Answers the refusal, if any. */
+  async #declare(files: readonly GoodFile[]): Promise<Error | undefined> {
+    const { view } = this.#context.leader
+    const documents = files.flatMap(file => this.#differing(file))
+    const added = documents.map(addressOfDocument).filter(address => !isDeclared(view, address))
+    const asked = jobRequest(this.#context, this.#caller, 'apply')
+    const synced = {
+      ...syncedOf(view, this.#wish.source),
+      documents: Object.fromEntries(this.#ownedWith(files, documents)),
+    }
+    const refusal = await this.#submit(preparation => {
+      refuseUndeclaredChecks(preparation.view, documents)
+      const { input, blobs = [] } = prepareApply(preparation, asked, documents)
+      const body = input.body as unknown as DeclareBody
+      const all = [...(body.documents ?? []), this.#changeTo(preparation.view, synced)]
+      return { input: inputOf(this.#caller, 'declare', { ...body, documents: all }), blobs }
+    })
+    if (refusal === undefined) this.#take(files, documents, added)
+    return refusal
+  }
+
+  #take(
+    files: readonly GoodFile[],
+    declared: readonly ManifestDocument[],
+    added: readonly string[] = [],
+  ): void {
+    const before = new Set(this.#owned.keys())
+    this.#owned = this.#ownedWith(files, declared)
+    for (const document of files.flatMap(({ documents }) => documents)) {
+      const address = addressOfDocument(document)
+      if (added.includes(address)) this.#changes.push({ address, change: 'added' })
+      else if (!before.has(address)) this.#changes.push({ address, change: 'adopted' })
+      else if (declared.includes(document)) this.#changes.push({ address, change: 'changed' })
+    }
+  }
+
+  /** A document keeps its commit until it changes, or moves to another file. */
+  #ownedWith(files: readonly GoodFile[], declared: readonly ManifestDocument[]): Map<string, OwnedDocument> {
+    const { commit } = this.#wish
+    const owned = new Map(this.#owned)
+    for (const { file, documents } of files)
+      for (const document of documents) {
+        const address = addressOfDocument(document)
+        if (owned.get(address)?.file !== file || declared.includes(document))
+          owned.set(address, { file, ...(commit !== undefined && { commit }) })
+      }
+    return owned
+  }
+
+  /** In rounds: what one document used may go after it. */
+  async #removeDue(): Promise<void> {
+    for (let size = Infinity; this.#owned.size < size;) {
+      size = this.#owned.size
+      for (const [address, owned] of this.#owned) {
+        if (owned.gone !== 'due') continue
+        const asked = jobRequest(this.#context, this.#caller, `${kindOf(address as Address)}.delete`)
+        const { name } = contextAt(this.#context.leader.view, address as Address<'document'>) ?? {}
+        const reason = this.#whyKept(address, owned)
+        if (reason !== undefined) {
+          this.#owned.set(address, { ...owned, reason })
+          continue
+        }
+        const refusal =
+          name === undefined
+            ? undefined
+            : await this.#submit(prepareRemoval(this.#context, asked, kindOf(address as Address), name))
+        if (refusal !== undefined) {
+          this.#owned.set(address, { ...owned, reason: problemAt(owned.file, 1, refusal.message).message })
+          continue
+        }
+        this.#owned.delete(address)
+        this.#changes.push({ address, change: 'removed' })
+      }
+    }
+  }
+
+  /** A slip in a file must not take rights, quotas or rules off what they guard. */
+  #whyKept(address: string, { file }: OwnedDocument): string | undefined {
+    if (this.#problems.some(problem => problem.file === file))
+      return `${file} is invalid, so its resources are not pruned`
+    if (kindOf(address as Address) !== 'namespace') return undefined
+    const [path, { view }] = [address.slice('namespace'.length), this.#context.leader]
+    if (!hasBelow(view, 'stack', path) && !hasBelow(view, 'configset', path)) return undefined
+    return `the Namespace protects deployments or ConfigSets, or the history of deleted ones. To delete it, run konor delete namespace ${path} --force`
+  }
+
+  async #record(): Promise<void> {
+    const { source, commit } = this.#wish
+    const { leader } = this.#context
+    const byPlace = this.#problems.toSorted((a, b) =>
+      a.file === b.file ? a.line - b.line : a.file < b.file ? -1 : 1,
+    )
+    const synced: Synced = {
+      ...(commit !== undefined && { commit }),
+      documents: Object.fromEntries(this.#owned),
+      problems: byPlace.slice(0, MANIFEST_ERRORS_MAX),
+    }
+    const digest = digestOf(synced as unknown as CborValue)
+    if (declaredDocument(leader.view, SYNC_KIND, source)?.head.digest === digest) return
+    await leader.submit(({ view }) => {
+      this.#wish.refuseOutdated(view)
+      return {
+        input: inputOf<PlatformCommand>(
+          { ...this.#caller, scopes: ['system'] },
+          'sync',
+          this.#changeTo(view, synced),
+        ),
+      }
+    })
+  }
+
+  #changeTo(view: StateView, synced: Synced): DocumentChange {
+    const name = this.#wish.source
+    const spec = synced as unknown as Readonly<Record<string, CborValue>>
+    const base = versionOf(view, documentAddress(SYNC_KIND, name))
+    return { kind: SYNC_KIND, name, base, declare: { digest: digestOf(spec), labels: {}, spec } }
+  }
+
+  /** Answers why the state refuses it. Throws what may pass by itself, which ends the sync. */
+  async #submit(prepare: (preparation: Preparation) => Prepared): Promise<Error | undefined> {
+    const guarded = (preparation: Preparation): Prepared => {
+      this.#wish.refuseOutdated(preparation.view)
+      return prepare(preparation)
+    }
+    try {
+      await this.#context.leader.dryRun(guarded)
+      await this.#context.leader.submit(guarded)
+      return undefined
+    } catch (thrown) {
+      if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+      return thrown
+    }
+  }
+
+  #differing({ documents }: GoodFile): readonly ManifestDocument[] {
+    return documents.filter(document => !this.#isAsDeclared(document))
+  }
+
+  #isAsDeclared(document: ManifestDocument): boolean {
+    const { view, seals } = this.#context.leader
+    if (document.kind === 'Policy') {
+      const declared = contextAt(view, policyAddress(document.name))
+      return (
+        isDeclared(view, policyAddress(document.name)) &&
+        declared !== undefined &&
+        policyDigest(declared) === policyDigest(document)
+      )
+    }
+    if (document.kind !== 'Plain') return false
+    try {
+      const sealed = sealedPlain({ view, seals }, document)
+      const digest = digests.get(sealed) ?? documentDigest(sealed)
+      digests.set(sealed, digest)
+      return declaredDocument(view, document.of, document.name)?.head.digest === digest
+    } catch {
+      // Declaring it says what is wrong.
+      return false
+    }
+  }
+}
+
+function policyDigest(policy: {
+  readonly [Field in 'namespace' | 'uses' | 'with' | 'machine' | 'unverified']?: unknown
+}): string {
+  const { namespace = null, uses, with: options, machine = null, unverified = null } = policy
+  return digestOf([namespace, uses, options, machine, unverified] as CborValue)
+}

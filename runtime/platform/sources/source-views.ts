@@ -1,0 +1,71 @@
+import type { DocumentContext } from '../../../actors/document/chart.ts'
+import { documentKind } from '../../../actors/vocabulary/address.ts'
+import type { SourceControl, SourceSpec, SourceStatus, SourceView } from '../../core/contract/source-views.ts'
+import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
+import type { PositionedState } from '../../core/leader/leader.ts'
+import { SYNC_KIND, syncedOf } from '../../core/governance/synced.ts'
+import { contextOf } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { isoTime } from '../../lib/ports/iso-time.ts'
+import { notFound } from '../../server/central/reads/look-up.ts'
+import { pageOf } from '../../server/central/reads/page-of.ts'
+
+/** The last look of this central at a source. It is in no record: most looks find nothing new. */
+export interface Seen {
+  readonly atMs: number
+  readonly failure?: string
+}
+
+export function declaredSources(view: StateView): readonly DocumentContext[] {
+  const all = view.list(documentKind('source')).map(record => contextOf(record))
+  return all.filter(({ head }) => !head.deleted)
+}
+
+/** Without `seenOf`, of a central that follows no source: it tells what the journal has. */
+export function sourceReads(
+  standing: PositionedState,
+  seenOf: (name: string) => Seen | undefined = () => undefined,
+): Pick<SourceControl, 'source' | 'sources'> {
+  const view = ({ name, labels, spec, head }: DocumentContext): SourceView => ({
+    kind: 'Source',
+    name,
+    ...(spec as unknown as SourceSpec),
+    labels,
+    version: head.version,
+    updatedAt: isoTime(head.atMs),
+    by: head.by,
+    status: {
+      ...statusOf(standing.view, name, seenOf(name)),
+      ...(spec['target'] === true && { state: 'target' as const }),
+    },
+  })
+  return {
+    sources: page => pageOf({ items: declaredSources(standing.view), keyOf: ({ name }) => name, view }, page),
+    source(name) {
+      const found = declaredDocument(standing.view, 'source', name)
+      if (found === undefined) throw notFound('source', name)
+      return view(found)
+    },
+  }
+}
+
+function statusOf(view: StateView, name: string, seen: Seen | undefined): SourceStatus {
+  const { commit, documents, problems } = syncedOf(view, name)
+  const changedMs = declaredDocument(view, SYNC_KIND, name)?.head.atMs
+  const owned = Object.entries(documents).sort(([a], [b]) => (a < b ? -1 : 1))
+  const held = `most of the source was removed at once. To confirm, run konor source sync ${name} --prune`
+  const kept = owned.flatMap(([address, { gone, reason = 'deletion is pending' }]) =>
+    gone === undefined ? [] : [{ address, reason: gone === 'held' ? held : reason }],
+  )
+  const read = problems.length + kept.length > 0 ? 'partial' : 'synced'
+  return {
+    state: seen === undefined ? 'unknown' : seen.failure === undefined ? read : 'unreadable',
+    ...(commit !== undefined && { commit }),
+    ...(changedMs !== undefined && { changedAt: isoTime(changedMs) }),
+    ...(seen !== undefined && { lookedAt: isoTime(seen.atMs) }),
+    ...(seen?.failure !== undefined && { failure: seen.failure }),
+    documents: owned.map(([address, { file, commit: at }]) => ({ address, file, ...(at && { commit: at }) })),
+    problems,
+    kept,
+  }
+}
